@@ -10,8 +10,8 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
         "SELECT number, date, order_id, customer, cents, credited_invoice FROM documents";
 
     /// <summary>The invoice of an order, or the credit note that takes it back.</summary>
-    public Document? Find(string orderId, bool isCreditNote) =>
-        Query(
+    public Document? FindByOrderId(string orderId, bool isCreditNote) =>
+        QueryDocuments(
                 $"{SelectDocumentsSql} WHERE order_id = $order AND (credited_invoice IS NOT NULL) = $isCreditNote",
                 ("$order", orderId),
                 ("$isCreditNote", isCreditNote)
@@ -39,7 +39,7 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
         return (long)command.ExecuteScalar()! == 1;
     }
 
-    public IReadOnlyList<Document> GetAll() => Query($"{SelectDocumentsSql} ORDER BY rowid");
+    public IReadOnlyList<Document> GetAll() => QueryDocuments($"{SelectDocumentsSql} ORDER BY rowid");
 
     public Document Add(
         (string Number, DateOnly Date) issued,
@@ -62,7 +62,7 @@ internal sealed class DocumentRepository(SqliteConnection connection, SqliteTran
         return new Document(issued.Number, issued.Date, orderId, customer, cents, creditedInvoice);
     }
 
-    private List<Document> Query(string sql, params (string Name, object Value)[] parameters)
+    private List<Document> QueryDocuments(string sql, params (string Name, object Value)[] parameters)
     {
         using var command = CreateCommand(sql, parameters);
         using var reader = command.ExecuteReader();

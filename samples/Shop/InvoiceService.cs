@@ -34,7 +34,7 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
             async documents =>
                 documents.IsOrderAbandoned(order.Id)
                     ? null
-                    : documents.Find(order.Id, isCreditNote: false)
+                    : documents.FindByOrderId(order.Id, isCreditNote: false)
                         ?? documents.Add(
                             await IssueNumberAsync(_invoiceSequence, order.Id, cancellationToken),
                             order.Id,
@@ -55,9 +55,9 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
         RunInTransactionAsync(
             async documents =>
             {
-                if (documents.Find(orderId, isCreditNote: false) is { } invoice)
+                if (documents.FindByOrderId(orderId, isCreditNote: false) is { } invoice)
                 {
-                    return documents.Find(orderId, isCreditNote: true)
+                    return documents.FindByOrderId(orderId, isCreditNote: true)
                         ?? documents.Add(
                             await IssueNumberAsync(_creditNoteSequence, orderId, cancellationToken),
                             orderId,
@@ -67,7 +67,7 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
                         );
                 }
 
-                await VoidInvoiceNumberAsync(orderId, reason, cancellationToken);
+                await IssueAndVoidInvoiceNumberAsync(orderId, reason, cancellationToken);
                 documents.MarkOrderAbandoned(orderId);
                 return null;
             },
@@ -83,7 +83,11 @@ internal sealed class InvoiceService(ShopDatabase database, IOrdoClient ordo, Ti
 
     /// <summary>Nobody knows whether an order that failed has got a number. Asking with its key tells, or takes one,
     /// and then it is void.</summary>
-    private async Task VoidInvoiceNumberAsync(string orderId, string reason, CancellationToken cancellationToken)
+    private async Task IssueAndVoidInvoiceNumberAsync(
+        string orderId,
+        string reason,
+        CancellationToken cancellationToken
+    )
     {
         try
         {

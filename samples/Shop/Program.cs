@@ -17,7 +17,7 @@ else
 
 builder.Services.AddSingleton(new ShopDatabase(Path.Combine(builder.Environment.ContentRootPath, "shop.db")));
 builder.Services.AddSingleton<InvoiceService>();
-builder.Services.AddSingleton<TimeProvider>(new ShopClock(builder.Configuration["TimeZone"]));
+builder.Services.AddSingleton<TimeProvider>(new ShopTimeZoneClock(builder.Configuration["TimeZone"]));
 
 var app = builder.Build();
 app.MapGet("/", ShopPage.Render);

@@ -14,32 +14,32 @@ internal sealed partial class TicketPrinter(
 ) : BackgroundService
 {
     private readonly ISequence _ticketSequence = ordo.GetSequence("tickets");
-    private readonly TimeSpan _interval = configuration.GetValue("Interval", TimeSpan.FromSeconds(1));
+    private readonly TimeSpan _printInterval = configuration.GetValue("Interval", TimeSpan.FromSeconds(1));
     private readonly int _maxTicketCount = configuration.GetValue("Count", int.MaxValue);
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         try
         {
-            await PrintAsync(stoppingToken);
+            await PrintTicketsPeriodicallyAsync(stoppingToken);
         }
         catch (OrdoRejectedException rejection)
         {
             // Asking again changes nothing: the numbers are used up, or the cluster is another one. Somebody has to see
             // to it.
-            LogRejected(rejection.Message);
+            LogTicketRequestRejected(rejection.Message);
             Environment.ExitCode = 1;
         }
 
         lifetime.StopApplication();
     }
 
-    private async Task PrintAsync(CancellationToken stoppingToken)
+    private async Task PrintTicketsPeriodicallyAsync(CancellationToken stoppingToken)
     {
-        using var timer = new PeriodicTimer(_interval);
+        using var timer = new PeriodicTimer(_printInterval);
         for (var printed = 0; printed < _maxTicketCount && !stoppingToken.IsCancellationRequested; )
         {
-            if (await TryPrintAsync(stoppingToken))
+            if (await TryIssueAndPrintTicketAsync(stoppingToken))
             {
                 printed++;
             }
@@ -48,7 +48,7 @@ internal sealed partial class TicketPrinter(
         }
     }
 
-    private async Task<bool> TryPrintAsync(CancellationToken stoppingToken)
+    private async Task<bool> TryIssueAndPrintTicketAsync(CancellationToken stoppingToken)
     {
         try
         {
@@ -67,22 +67,22 @@ internal sealed partial class TicketPrinter(
         }
         catch (OrdoUnavailableException failure)
         {
-            LogFailed(failure.Message);
+            LogTicketRequestFailed(failure.Message);
             return false;
         }
         catch (OrdoOutcomeUnknownException failure)
         {
             // A ticket without a key: if a number was given, nobody has it. Where that matters, use a key.
-            LogFailed(failure.Message);
+            LogTicketRequestFailed(failure.Message);
             return false;
         }
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "No ticket: {Reason}")]
-    private partial void LogFailed(string reason);
+    private partial void LogTicketRequestFailed(string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "No more tickets: {Reason}")]
-    private partial void LogRejected(string reason);
+    private partial void LogTicketRequestRejected(string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Stopped on the way: ticket {Outcome} stays unused.")]
     private partial void LogUnusedTicket(string outcome);

@@ -18,7 +18,7 @@ internal static class EnvironmentVariableChecker
     private const int MaxEditDistance = 2;
 
     /// <summary>The variables that commands read, as opposed to the settings of a member.</summary>
-    private static readonly string[] CommandVariables =
+    private static readonly string[] KnownCliVariableNames =
     [
         "ORDO_SERVER",
         "ORDO_TOKEN",
@@ -50,15 +50,18 @@ internal static class EnvironmentVariableChecker
 
     private static bool IsUnknown(string name) =>
         name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
-        && !CommandVariables.Contains(name, StringComparer.OrdinalIgnoreCase)
-        && !Settings.IsKnownKey(name[Prefix.Length..].Replace("__", ":", StringComparison.Ordinal), Settings.All);
+        && !KnownCliVariableNames.Contains(name, StringComparer.OrdinalIgnoreCase)
+        && !SettingDefinitions.IsKnownKey(
+            name[Prefix.Length..].Replace("__", ":", StringComparison.Ordinal),
+            SettingDefinitions.ForStandaloneServer
+        );
 
     private static string? FindSimilarName(string name)
     {
-        var settings = Settings.All.Select(setting =>
+        var settings = SettingDefinitions.ForStandaloneServer.Select(setting =>
             Prefix + setting.Key.Replace(":", "__", StringComparison.Ordinal).ToUpperInvariant()
         );
-        var closest = CommandVariables.Concat(settings).MinBy(DistanceTo)!;
+        var closest = KnownCliVariableNames.Concat(settings).MinBy(DistanceTo)!;
         return DistanceTo(closest) <= MaxEditDistance ? closest : null;
 
         int DistanceTo(string known) => EditDistance(NormalizeName(name), NormalizeName(known));

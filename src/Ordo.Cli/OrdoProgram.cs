@@ -23,7 +23,7 @@ internal static class OrdoProgram
     [
         ("up", UpCommand.Create),
         ("serve", ServeCommand.Create),
-        ("next", NextCliCommand.Create),
+        ("next", NextIdsCliCommand.Create),
         ("client", InteractiveClientCommand.Create),
         ("seq", SeqCommand.Create),
         ("topic", TopicCommand.Create),
@@ -35,7 +35,7 @@ internal static class OrdoProgram
         ("wal", WalCommand.Create),
         ("bench", BenchCommand.Create),
         ("demo", DemoCommand.Create),
-        ("lab", LabCommand.Create),
+        ("lab", BrowserLabCommand.Create),
         .. SystemCommands.All,
         ("completion", ShellCompletionCommand.Create),
     ];
@@ -48,10 +48,10 @@ internal static class OrdoProgram
             .Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is null or ParseErrorAction)
         {
-            return Fail(FormatUsageError(parsed), CommandException.UsageExitCode);
+            return PrintErrorAndReturnExitCode(FormatUsageError(parsed), CommandException.UsageExitCode);
         }
 
-        WarnAboutEnvironment(args);
+        WarnAboutUnknownEnvironmentVariables(args);
         try
         {
             // Verbs that run for long handle signals themselves; the others end by the signal.
@@ -61,7 +61,7 @@ internal static class OrdoProgram
         }
         catch (CommandException failure)
         {
-            return Fail(failure.Message, failure.ExitCode);
+            return PrintErrorAndReturnExitCode(failure.Message, failure.ExitCode);
         }
         catch (OutputClosedException)
         {
@@ -70,17 +70,17 @@ internal static class OrdoProgram
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or SocketException or OrdoException)
         {
-            return Fail(failure.Message, CommandException.FailureExitCode);
+            return PrintErrorAndReturnExitCode(failure.Message, CommandException.FailureExitCode);
         }
     }
 
-    private static void WarnAboutEnvironment(string[] args)
+    private static void WarnAboutUnknownEnvironmentVariables(string[] args)
     {
         // The parent of a child process has warned already, and shell completion must stay silent.
         if (
             args is not [var commandName, ..]
             || commandName.StartsWith('[')
-            || args.Contains(ParentWatcher.ChildCommandLineArgument)
+            || args.Contains(ParentWatcher.ExitOnStdinCloseArgument)
         )
         {
             return;
@@ -138,7 +138,7 @@ internal static class OrdoProgram
             ? $"{GetCommandPath(parent)} {command.Command.Name}"
             : command.Command.Name;
 
-    private static int Fail(string message, int exitCode)
+    private static int PrintErrorAndReturnExitCode(string message, int exitCode)
     {
         StandardError.WriteLine(message);
         return exitCode;

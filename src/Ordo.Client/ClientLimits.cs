@@ -23,14 +23,13 @@ internal static class ClientLimits
     private static readonly TimeSpan MinKeyRetention = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxKeyRetention = TimeSpan.FromDays(30);
 
-    private static readonly System.Buffers.SearchValues<char> NameCharacters = System.Buffers.SearchValues.Create(
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-"
-    );
+    private static readonly System.Buffers.SearchValues<char> AllowedNameCharacters =
+        System.Buffers.SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-");
 
     public static void CheckName(string name, string kind = "sequence")
     {
         ArgumentNullException.ThrowIfNull(name);
-        if (name.Length is 0 or > MaxNameLength || name.AsSpan().ContainsAnyExcept(NameCharacters))
+        if (name.Length is 0 or > MaxNameLength || name.AsSpan().ContainsAnyExcept(AllowedNameCharacters))
         {
             throw new ArgumentException(
                 $"'{TruncateForErrorMessage(name)}' is no name of a {kind}; allowed: 1 to {MaxNameLength} characters out of A-Z a-z 0-9 . _ : -",
@@ -67,7 +66,7 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckDateAndCount(DateOnly date, int count)
+    public static void CheckDocumentDateAndNumberCount(DateOnly date, int count)
     {
         if (date < MinDocumentDate || date > MaxDocumentDate)
         {
@@ -140,7 +139,7 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckMessages(IReadOnlyList<NewMessage> messages)
+    public static void CheckMessageBatch(IReadOnlyList<NewMessage> messages)
     {
         ArgumentNullException.ThrowIfNull(messages);
         if (messages.Count is < 1 or > MaxMessagesPerBatch)

@@ -9,7 +9,7 @@ namespace Ordo.Client;
 internal sealed record ClientSettings(
     IReadOnlyList<Uri> Endpoints,
     Guid? ClusterId,
-    TimeSpan Timeout,
+    TimeSpan CallTimeout,
     TimeSpan ConnectTimeout,
     TimeSpan StallTimeout,
     TimeSpan MaxBackoff,
@@ -36,10 +36,10 @@ internal sealed record ClientSettings(
     private readonly long _createdAt = Clock.GetTimestamp();
 
     /// <summary>The time-out in units of the clock's timestamps.</summary>
-    public long TimeoutTicks { get; } = (long)(Timeout.TotalSeconds * Clock.TimestampFrequency);
+    public long CallTimeoutInTimestampTicks { get; } = (long)(CallTimeout.TotalSeconds * Clock.TimestampFrequency);
 
     /// <summary>The time since the client was made.</summary>
-    public TimeSpan Elapsed => Clock.GetElapsedTime(_createdAt);
+    public TimeSpan ElapsedSinceCreation => Clock.GetElapsedTime(_createdAt);
 
     /// <summary>Everything that is wrong with the options, a line each: key, value and what is allowed.</summary>
     public static List<string> Validate(OrdoClientOptions options) =>
@@ -49,21 +49,21 @@ internal sealed record ClientSettings(
                 .Select(endpoint =>
                     $"Endpoints has '{endpoint}'; allowed: host:port, http://host:port or https://host:port."
                 ),
-            .. ValidateCertificate(options),
-            .. ValidateRange(nameof(options.Timeout), options.Timeout, MinTimeout, MaxTimeout),
-            .. ValidateRange(
+            .. ValidateClientCertificate(options),
+            .. ValidateDurationRange(nameof(options.Timeout), options.Timeout, MinTimeout, MaxTimeout),
+            .. ValidateDurationRange(
                 nameof(options.ConnectTimeout),
                 options.ConnectTimeout,
                 MinTimeout,
                 TimeSpan.FromMinutes(1)
             ),
-            .. ValidateRange(
+            .. ValidateDurationRange(
                 nameof(options.StallTimeout),
                 options.StallTimeout,
                 TimeSpan.FromMilliseconds(100),
                 MaxTimeout
             ),
-            .. ValidateRange(nameof(options.MaxBackoff), options.MaxBackoff, MinTimeout, MaxTimeout),
+            .. ValidateDurationRange(nameof(options.MaxBackoff), options.MaxBackoff, MinTimeout, MaxTimeout),
         ];
 
     public static ClientSettings FromOptions(OrdoClientOptions options, TimeProvider clock, Random random)
@@ -99,7 +99,7 @@ internal sealed record ClientSettings(
         };
     }
 
-    private static string[] ValidateCertificate(OrdoClientOptions options)
+    private static string[] ValidateClientCertificate(OrdoClientOptions options)
     {
         try
         {
@@ -118,6 +118,6 @@ internal sealed record ClientSettings(
         }
     }
 
-    private static string[] ValidateRange(string name, TimeSpan value, TimeSpan min, TimeSpan max) =>
+    private static string[] ValidateDurationRange(string name, TimeSpan value, TimeSpan min, TimeSpan max) =>
         value >= min && value <= max ? [] : [$"{name} is {value}; allowed: {min} to {max}."];
 }

@@ -13,7 +13,7 @@ namespace Ordo.Client;
 public readonly record struct IdRange(long First, long Last, long Step = 1) : IReadOnlyCollection<long>
 #pragma warning restore CA1710
 {
-    private const char Separator = '\n'; // No format has it.
+    private const char FormattedNumberSeparator = '\n'; // No format has it.
 
     // Strings as they came, so that equal ranges are equal, and nobody pays for what he does not look at.
     private readonly string? _joinedFormattedNumbers;
@@ -38,8 +38,8 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
     /// <summary>Of a sequence with a format: each number as it is printed, in their order. Empty for ids.</summary>
     public IReadOnlyList<string> FormattedNumbers
     {
-        get => _joinedFormattedNumbers is null ? [] : _joinedFormattedNumbers.Split(Separator);
-        init => _joinedFormattedNumbers = value.Count == 0 ? null : string.Join(Separator, value);
+        get => _joinedFormattedNumbers is null ? [] : _joinedFormattedNumbers.Split(FormattedNumberSeparator);
+        init => _joinedFormattedNumbers = value.Count == 0 ? null : string.Join(FormattedNumberSeparator, value);
     }
 
     /// <summary>Of a sequence with a format: the date that the documents must bear. Null for ids.</summary>

@@ -13,12 +13,12 @@ namespace Ordo.Client;
 /// It connects with the first call, to one member, finds the others by itself, and goes on with another one when that
 /// fails; what was under way then is asked again within its session, so that it is done once.
 /// </remarks>
-public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
+public sealed class OrdoClient : IOrdoClient, IReplicaRegistryProvider, IDisposable
 {
     private readonly ClientSettings _settings;
     private readonly RequestPool _requestPool = new();
-    private readonly CancellationTokenSource _closingSource = new();
-    private int _disposed;
+    private readonly CancellationTokenSource _closingTokenSource = new();
+    private int _disposedFlag;
 
     /// <summary>Makes a client; nothing is sent before its first call.</summary>
     /// <param name="options">
@@ -38,20 +38,20 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
         ConnectionManager = new MemberConnectionManager(
             settings,
             (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance,
-            _closingSource.Token
+            _closingTokenSource.Token
         );
-        StreamPool = new SessionStreamPool(ConnectionManager, settings, _closingSource.Token);
-        UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closingSource.Token);
-        SessionWriter = new SessionWriter(UnaryInvoker);
+        StreamPool = new SessionStreamPool(ConnectionManager, settings, _closingTokenSource.Token);
+        UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closingTokenSource.Token);
+        WriteInvoker = new SessionWriteInvoker(UnaryInvoker);
     }
 
     internal MemberConnectionManager ConnectionManager { get; }
     internal SessionStreamPool StreamPool { get; }
     internal UnaryCallInvoker UnaryInvoker { get; }
-    internal SessionWriter SessionWriter { get; }
+    internal SessionWriteInvoker WriteInvoker { get; }
     internal ReplicaRegistry Replicas { get; } = new();
 
-    ReplicaRegistry IReplicaOwner.Replicas => Replicas;
+    ReplicaRegistry IReplicaRegistryProvider.Replicas => Replicas;
 
     /// <inheritdoc/>
     public ISequence GetSequence(string name, bool mustExist = false)
@@ -133,17 +133,17 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
     /// </remarks>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+        if (Interlocked.Exchange(ref _disposedFlag, 1) != 0)
         {
             return;
         }
 
-        await _closingSource.CancelAsync().ConfigureAwait(false);
-        var sessions = await StreamPool.CloseAsync().ConfigureAwait(false);
-        await UnaryInvoker.CloseSessionsAsync([.. sessions, SessionWriter.SessionId]).ConfigureAwait(false);
+        await _closingTokenSource.CancelAsync().ConfigureAwait(false);
+        var sessions = await StreamPool.CloseAndGetSessionIdsAsync().ConfigureAwait(false);
+        await UnaryInvoker.CloseSessionsAsync([.. sessions, WriteInvoker.SessionId]).ConfigureAwait(false);
         await ConnectionManager.DisposeAsync().ConfigureAwait(false);
         _settings.ClientCertificate?.Dispose();
-        _closingSource.Dispose();
+        _closingTokenSource.Dispose();
     }
 
     /// <summary>
@@ -152,16 +152,16 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
     /// <remarks>The client's sessions are left to end by themselves after a day.</remarks>
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) != 0)
+        if (Interlocked.Exchange(ref _disposedFlag, 1) != 0)
         {
             return;
         }
 
-        _closingSource.Cancel();
+        _closingTokenSource.Cancel();
         StreamPool.Close();
         ConnectionManager.Close();
         _settings.ClientCertificate?.Dispose();
-        _closingSource.Dispose();
+        _closingTokenSource.Dispose();
     }
 
     /// <summary>Puts a request on its way. Whatever is wrong is told by the request's task.</summary>
@@ -201,10 +201,10 @@ public sealed class OrdoClient : IOrdoClient, IReplicaOwner, IDisposable
             idempotencyKey,
             mustExist,
             now,
-            now + _settings.TimeoutTicks,
+            now + _settings.CallTimeoutInTimestampTicks,
             cancellationToken
         );
-        if (_disposed != 0)
+        if (_disposedFlag != 0)
         {
             request.SetException(new ObjectDisposedException(typeof(OrdoClient).FullName));
         }

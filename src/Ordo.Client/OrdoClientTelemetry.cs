@@ -13,12 +13,12 @@ public static class OrdoClientTelemetry
 
     private static readonly ActivitySource ActivitySource = new(Name);
     private static readonly Meter Meter = new(Name);
-    private static readonly Counter<long> IdCounter = Meter.CreateCounter<long>(
+    private static readonly Counter<long> ReceivedIdCounter = Meter.CreateCounter<long>(
         "ordo.client.ids",
         "{id}",
         "Ids that callers got."
     );
-    private static readonly Counter<long> FailureCounter = Meter.CreateCounter<long>(
+    private static readonly Counter<long> FailedCallCounter = Meter.CreateCounter<long>(
         "ordo.client.failures",
         "{call}",
         "Calls that ended otherwise; the tag outcome says how."
@@ -28,7 +28,7 @@ public static class OrdoClientTelemetry
         "{request}",
         "Requests of all kinds that were sent once more."
     );
-    private static readonly Counter<long> ConnectionCounter = Meter.CreateCounter<long>(
+    private static readonly Counter<long> OpenedConnectionCounter = Meter.CreateCounter<long>(
         "ordo.client.connections",
         "{connection}",
         "Connections made to a member."
@@ -46,8 +46,11 @@ public static class OrdoClientTelemetry
     );
 
     /// <summary>Whether anybody looks: otherwise calls are not measured at all.</summary>
-    internal static bool IsEnabled =>
-        NextIdDurationHistogram.Enabled || IdCounter.Enabled || FailureCounter.Enabled || ActivitySource.HasListeners();
+    internal static bool HasNextIdCallListeners =>
+        NextIdDurationHistogram.Enabled
+        || ReceivedIdCounter.Enabled
+        || FailedCallCounter.Enabled
+        || ActivitySource.HasListeners();
 
     internal static async ValueTask<IdRange> MeasureNextIdCallAsync(
         string sequence,
@@ -62,13 +65,13 @@ public static class OrdoClientTelemetry
         try
         {
             var ids = await operation().ConfigureAwait(false);
-            IdCounter.Add(ids.Count);
+            ReceivedIdCounter.Add(ids.Count);
             activity?.SetTag("ordo.first", ids.First);
             return ids;
         }
         catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
         {
-            FailureCounter.Add(1, new KeyValuePair<string, object?>("outcome", GetOutcomeTag(failure)));
+            FailedCallCounter.Add(1, new KeyValuePair<string, object?>("outcome", GetOutcomeTag(failure)));
             activity?.SetStatus(ActivityStatusCode.Error, failure.Message);
             throw;
         }
@@ -86,8 +89,8 @@ public static class OrdoClientTelemetry
         }
     }
 
-    internal static void RecordConnection(string member) =>
-        AddToCounterIfEnabled(ConnectionCounter, 1, new KeyValuePair<string, object?>("member", member));
+    internal static void RecordConnectionOpened(string member) =>
+        AddToCounterIfEnabled(OpenedConnectionCounter, 1, new KeyValuePair<string, object?>("member", member));
 
     internal static void RecordAbandonedIds(int ids) => AddToCounterIfEnabled(AbandonedIdCounter, ids);
 

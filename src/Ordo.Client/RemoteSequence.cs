@@ -16,9 +16,9 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        if (OrdoClientTelemetry.IsEnabled)
+        if (OrdoClientTelemetry.HasNextIdCallListeners)
         {
-            return GetFirstIdAsync(RequestIdsWithTelemetryAsync(1, idempotencyKey, cancellationToken));
+            return AwaitFirstIdOfRangeAsync(RequestIdsWithTelemetryAsync(1, idempotencyKey, cancellationToken));
         }
 
         var request = client.EnqueueNextIdRequest(this, 1, idempotencyKey, cancellationToken);
@@ -33,7 +33,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     {
         ClientLimits.CheckIdCount(count);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        return OrdoClientTelemetry.IsEnabled
+        return OrdoClientTelemetry.HasNextIdCallListeners
             ? RequestIdsWithTelemetryAsync(count, idempotencyKey, cancellationToken)
             : RequestIdsAsync(count, idempotencyKey, cancellationToken);
     }
@@ -54,7 +54,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             KeyRetentionMs = (long)(keyRetention?.TotalMilliseconds ?? 0),
         };
         var reply = await client
-            .SessionWriter.WriteAsync(
+            .WriteInvoker.InvokeWriteAsync(
                 static (member, request, options) => member.SequencesClient.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -71,13 +71,13 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckDateAndCount(date, count);
+        ClientLimits.CheckDocumentDateAndNumberCount(date, count);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var issue =
             _cachedIssueRequest is { } cached && cached.Date == date && cached.Count == count
                 ? cached.Request
-                : CreateIssueRequest(date, count);
-        return OrdoClientTelemetry.IsEnabled
+                : CreateAndCacheIssueRequest(date, count);
+        return OrdoClientTelemetry.HasNextIdCallListeners
             ? OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, () =>
                 RequestIdsAsync(issue, idempotencyKey, cancellationToken)
             )
@@ -85,7 +85,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
     }
 
     /// <summary>Most documents of a day are dated alike: what says so is made once.</summary>
-    private Issue CreateIssueRequest(DateOnly date, int count)
+    private Issue CreateAndCacheIssueRequest(DateOnly date, int count)
     {
         var issue = new Issue { Date = date.ToString("O", CultureInfo.InvariantCulture), Count = (uint)count };
         _cachedIssueRequest = new CachedIssueRequest(date, count, issue);
@@ -97,7 +97,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         ArgumentNullException.ThrowIfNull(number);
         ArgumentNullException.ThrowIfNull(reason);
         await client
-            .SessionWriter.WriteAsync(
+            .WriteInvoker.InvokeWriteAsync(
                 static (member, request, options) => member.RegistersClient.VoidAsync(request, options),
                 new VoidRequest
                 {
@@ -127,7 +127,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
             PeriodStartIds = { format.PeriodStartIds.ToDictionary() },
         };
         var reply = await client
-            .SessionWriter.WriteAsync(
+            .WriteInvoker.InvokeWriteAsync(
                 static (member, request, options) => member.RegistersClient.CreateAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -145,7 +145,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         ClientLimits.CheckKeyRetention(keyRetention);
         var request = new SetKeyRetentionRequest { Name = Name, KeyRetentionMs = (long)keyRetention.TotalMilliseconds };
         var reply = await client
-            .SessionWriter.WriteAsync(
+            .WriteInvoker.InvokeWriteAsync(
                 static (member, request, options) => member.SequencesClient.SetKeyRetentionAsync(request, options),
                 request,
                 static (request, session) => request.Session = session,
@@ -198,7 +198,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         try
         {
             await client
-                .SessionWriter.WriteAsync(
+                .WriteInvoker.InvokeWriteAsync(
                     static (member, request, options) => member.SequencesClient.RemoveAsync(request, options),
                     new RemoveRequest { Name = Name },
                     static (request, session) => request.Session = session,
@@ -213,7 +213,7 @@ internal sealed class RemoteSequence(OrdoClient client, string name, bool mustEx
         }
     }
 
-    private static async ValueTask<long> GetFirstIdAsync(ValueTask<IdRange> ids) =>
+    private static async ValueTask<long> AwaitFirstIdOfRangeAsync(ValueTask<IdRange> ids) =>
         (await ids.ConfigureAwait(false)).First;
 
     private ValueTask<IdRange> RequestIdsAsync(int count, string? idempotencyKey, CancellationToken cancellationToken)

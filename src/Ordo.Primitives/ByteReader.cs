@@ -14,10 +14,10 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
 
     public int Position { get; private set; }
     public bool HasFailed { get; private set; }
-    public readonly int Remaining => _bytes.Length - Position;
+    public readonly int RemainingBytes => _bytes.Length - Position;
 
     /// <summary>Whether all reads went well and nothing is left over.</summary>
-    public readonly bool IsFullyConsumed => !HasFailed && Remaining == 0;
+    public readonly bool IsFullyConsumed => !HasFailed && RemainingBytes == 0;
 
     /// <summary>Marks the input as malformed, for a codec that finds a value out of its range.</summary>
     public void MarkFailed() => HasFailed = true;
@@ -25,7 +25,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     /// <summary>Reads <paramref name="count"/> raw bytes; an empty span when they are not there.</summary>
     public ReadOnlySpan<byte> ReadBytes(int count)
     {
-        if (HasFailed || count < 0 || Remaining < count)
+        if (HasFailed || count < 0 || RemainingBytes < count)
         {
             HasFailed = true;
             return default;
@@ -87,7 +87,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
     }
 
     /// <summary>Reads a variable-length number that must be at most <paramref name="max"/>.</summary>
-    public int ReadBoundedInt32(int max)
+    public int ReadBoundedVarInt32(int max)
     {
         var value = ReadVarUInt64();
         if (value > (ulong)max)
@@ -99,7 +99,7 @@ public ref struct ByteReader(ReadOnlySpan<byte> bytes)
         return (int)value;
     }
 
-    public ReadOnlySpan<byte> ReadLengthPrefixedBytes() => ReadBytes(ReadBoundedInt32(Remaining));
+    public ReadOnlySpan<byte> ReadLengthPrefixedBytes() => ReadBytes(ReadBoundedVarInt32(RemainingBytes));
 
     public string ReadString() => Encoding.UTF8.GetString(ReadLengthPrefixedBytes());
 }

@@ -21,7 +21,7 @@ internal enum ReplicationMode
 /// </summary>
 internal sealed class FollowerProgress(MemberId member)
 {
-    private readonly Queue<LogIndex> _inflightLastIndexes = new();
+    private readonly Queue<LogIndex> _inflightAppendLastIndexes = new();
     private bool _wasActiveInPreviousQuorumCheck;
 
     public MemberId Member { get; } = member;
@@ -46,24 +46,24 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>
     /// Heard from since the check before the last one: a silence right after a check gives nothing up.
     /// </summary>
-    public bool IsResponsive => IsRecentlyActive || _wasActiveInPreviousQuorumCheck;
+    public bool WasActiveInLastTwoQuorumChecks => IsRecentlyActive || _wasActiveInPreviousQuorumCheck;
 
     /// <summary>The newest read round it confirmed.</summary>
     public long AckedHeartbeatRound { get; set; }
 
     /// <summary>
-    /// The last entry sent before the heartbeat of <see cref="AwaitedHeartbeatRound"/>: the answer must show it as received.
+    /// The last entry sent before the heartbeat of <see cref="LossDetectionHeartbeatRound"/>: the answer must show it as received.
     /// </summary>
     public LogIndex LastIndexSentBeforeHeartbeat { get; private set; }
 
     /// <summary>The heartbeat whose answer is awaited to find what is lost.</summary>
-    public long AwaitedHeartbeatRound { get; private set; }
+    public long LossDetectionHeartbeatRound { get; private set; }
 
     /// <summary>The commit index that this follower was told.</summary>
     public LogIndex SentCommitIndex { get; set; }
 
     /// <summary>Clients of this follower wait until this index is committed.</summary>
-    public LogIndex AwaitedCommitIndex { get; set; }
+    public LogIndex CommitIndexAwaitedByClients { get; set; }
 
     /// <summary>In <see cref="ReplicationMode.Snapshot"/>: so much of it is on the follower's disk.</summary>
     public long SnapshotAckedOffset { get; set; }
@@ -71,7 +71,7 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>So much of it is there or under way, and whether no more is sent for now.</summary>
     public long SnapshotSentOffset { get; set; }
 
-    public bool IsSnapshotPaused { get; set; }
+    public bool IsSnapshotSendPaused { get; set; }
 
     /// <summary>The part of it that was read last, and whether the next one is being read.</summary>
     public SnapshotPart? BufferedSnapshotPart { get; set; }
@@ -81,38 +81,38 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>
     /// What was sent is lost, or the follower takes nothing for now: one piece is sent, and more once it has moved on.
     /// </summary>
-    public bool IsProbingSnapshot { get; set; }
+    public bool IsSendingOneChunkAtATime { get; set; }
 
     /// <summary>
     /// The round of heartbeats behind which the probe or piece was sent: the answer to a later one shows a loss.
     /// </summary>
-    public long HeartbeatRoundAtLastSend { get; set; }
+    public long HeartbeatRoundAtLastProbeOrChunk { get; set; }
 
-    public int InflightCount => _inflightLastIndexes.Count;
+    public int InflightAppendCount => _inflightAppendLastIndexes.Count;
 
     /// <summary>A new term: nothing is known but that the follower may have everything.</summary>
-    public void Reset(LogIndex lastIndex)
+    public void ResetForNewTerm(LogIndex lastIndex)
     {
         MatchIndex = default;
         AckedHeartbeatRound = 0;
         IsRecentlyActive = true;
         _wasActiveInPreviousQuorumCheck = false;
         SentCommitIndex = default;
-        AwaitedCommitIndex = default;
+        CommitIndexAwaitedByClients = default;
         LastIndexSentBeforeHeartbeat = default;
-        AwaitedHeartbeatRound = 0;
+        LossDetectionHeartbeatRound = 0;
         BecomeProbe(lastIndex + 1);
     }
 
     /// <summary>The follower has lost entries that it acknowledged: nothing is known to be there.</summary>
-    public void ResetMatchIndex()
+    public void ResetMatchIndexAndProbe()
     {
         MatchIndex = default;
         BecomeProbe(new LogIndex(1));
     }
 
     /// <summary>A quorum check begins to listen anew.</summary>
-    public void ResetActivity()
+    public void StartNewQuorumCheckPeriod()
     {
         _wasActiveInPreviousQuorumCheck = IsRecentlyActive;
         IsRecentlyActive = false;
@@ -121,9 +121,9 @@ internal sealed class FollowerProgress(MemberId member)
     /// <summary>A heartbeat leaves behind everything sent so far.</summary>
     public void OnHeartbeatSent(long round)
     {
-        if (AckedHeartbeatRound >= AwaitedHeartbeatRound) // Rounds of reads may follow each other faster than a farther member answers.
+        if (AckedHeartbeatRound >= LossDetectionHeartbeatRound) // Rounds of reads may follow each other faster than a farther member answers.
         {
-            AwaitedHeartbeatRound = round;
+            LossDetectionHeartbeatRound = round;
             LastIndexSentBeforeHeartbeat = NextIndex - 1;
         }
     }
@@ -135,7 +135,7 @@ internal sealed class FollowerProgress(MemberId member)
         IsProbeInFlight = false;
         ProbeLastIndex = default;
         ClearSnapshotBuffer();
-        _inflightLastIndexes.Clear();
+        _inflightAppendLastIndexes.Clear();
     }
 
     public void BecomeSnapshot()
@@ -143,25 +143,25 @@ internal sealed class FollowerProgress(MemberId member)
         Mode = ReplicationMode.Snapshot;
         SnapshotAckedOffset = 0;
         SnapshotSentOffset = 0;
-        IsSnapshotPaused = false;
-        IsProbingSnapshot = false;
+        IsSnapshotSendPaused = false;
+        IsSendingOneChunkAtATime = false;
         ClearSnapshotBuffer();
-        _inflightLastIndexes.Clear();
+        _inflightAppendLastIndexes.Clear();
     }
 
     /// <summary>A message that ends at <paramref name="lastIndex"/> is on its way.</summary>
     public void OnEntriesSent(LogIndex lastIndex)
     {
         NextIndex = lastIndex + 1;
-        _inflightLastIndexes.Enqueue(lastIndex);
+        _inflightAppendLastIndexes.Enqueue(lastIndex);
     }
 
     /// <summary>The follower has everything up to <paramref name="matchIndex"/>. True when that is news.</summary>
     public bool TryAdvanceMatchIndex(LogIndex matchIndex)
     {
-        while (_inflightLastIndexes.TryPeek(out var sent) && sent <= matchIndex)
+        while (_inflightAppendLastIndexes.TryPeek(out var sent) && sent <= matchIndex)
         {
-            _inflightLastIndexes.Dequeue();
+            _inflightAppendLastIndexes.Dequeue();
         }
 
         if (matchIndex <= MatchIndex)
@@ -182,7 +182,7 @@ internal sealed class FollowerProgress(MemberId member)
         Mode = ReplicationMode.Pipeline;
         NextIndex = LogIndex.Max(MatchIndex, receivedIndex) + 1;
         ClearSnapshotBuffer();
-        _inflightLastIndexes.Clear();
+        _inflightAppendLastIndexes.Clear();
     }
 
     private void ClearSnapshotBuffer()

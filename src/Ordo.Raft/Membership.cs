@@ -73,7 +73,7 @@ public sealed class Membership
         var members = new List<MemberId>();
         for (var remaining = reader.ReadByte(); remaining > 0 && !reader.HasFailed; remaining--)
         {
-            members.Add(new MemberId(reader.ReadByte(), reader.ReadBoundedInt32(int.MaxValue)));
+            members.Add(new MemberId(reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)));
         }
 
         return members;

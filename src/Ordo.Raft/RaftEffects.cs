@@ -27,13 +27,13 @@ public sealed class RaftEffects
     public List<long> FailedReadBarriers { get; } = [];
 
     /// <summary>Whether the newest snapshot has to be opened, for a member that is too far behind.</summary>
-    public bool ShouldOpenSnapshot { get; set; }
+    public bool ShouldOpenOutgoingSnapshot { get; set; }
 
     /// <summary>Parts of the open snapshot to be read: for whom, and from which byte on.</summary>
-    public List<(MemberId To, long Offset)> SnapshotReadRequests { get; } = [];
+    public List<(MemberId To, long Offset)> SnapshotPartsToRead { get; } = [];
 
     /// <summary>Whether the open snapshot is of no use any more.</summary>
-    public bool ShouldCloseSnapshot { get; set; }
+    public bool ShouldCloseOutgoingSnapshot { get; set; }
 
     /// <summary>
     /// Parts of the leader's snapshot, in their order: to be written, and to replace the state with the last one.
@@ -47,9 +47,9 @@ public sealed class RaftEffects
         CommittedEntries.Clear();
         CompletedReadBarriers.Clear();
         FailedReadBarriers.Clear();
-        ShouldOpenSnapshot = false;
-        SnapshotReadRequests.Clear();
-        ShouldCloseSnapshot = false;
+        ShouldOpenOutgoingSnapshot = false;
+        SnapshotPartsToRead.Clear();
+        ShouldCloseOutgoingSnapshot = false;
         ReceivedSnapshotParts.Clear();
     }
 }

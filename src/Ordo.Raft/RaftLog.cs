@@ -4,7 +4,7 @@ using System.Collections.Generic;
 namespace Ordo.Raft;
 
 /// <summary>
-/// The end of the log that is kept in memory: everything behind <see cref="BaseIndex"/>, the last entry that was cut off.
+/// The end of the log that is kept in memory: everything behind <see cref="LastCompactedIndex"/>, the last entry that was cut off.
 /// </summary>
 /// <remarks>
 /// It also knows how far the log is flushed, also while entries are replaced under a flush that is under way.
@@ -17,47 +17,47 @@ public sealed class RaftLog
     /// <summary>Creates a log from what recovery found: all of it is flushed.</summary>
     public RaftLog(LogIndex baseIndex, Term baseTerm, ReadOnlySpan<RaftEntry> entries)
     {
-        BaseIndex = baseIndex;
-        BaseTerm = baseTerm;
+        LastCompactedIndex = baseIndex;
+        LastCompactedTerm = baseTerm;
         foreach (var entry in entries)
         {
             Append(entry);
         }
 
         FlushedIndex = LastIndex;
-        WrittenIndex = LastIndex;
+        LastIndexTakenForWrite = LastIndex;
     }
 
     /// <summary>The index before the first entry in memory.</summary>
-    public LogIndex BaseIndex { get; private set; }
+    public LogIndex LastCompactedIndex { get; private set; }
 
-    public Term BaseTerm { get; private set; }
+    public Term LastCompactedTerm { get; private set; }
 
-    public LogIndex LastIndex => BaseIndex + _entries.Count;
+    public LogIndex LastIndex => LastCompactedIndex + _entries.Count;
 
-    public Term LastTerm => _entries.Count == 0 ? BaseTerm : _entries[^1].Term;
+    public Term LastTerm => _entries.Count == 0 ? LastCompactedTerm : _entries[^1].Term;
 
     /// <summary>Up to here the log as it is now is flushed.</summary>
     public LogIndex FlushedIndex { get; private set; }
 
     /// <summary>
-    /// The last entry that was taken to be written; it is flushed when <see cref="MarkFlushed"/> says so.
+    /// The last entry that was taken to be written; it is flushed when <see cref="MarkTakenEntriesFlushed"/> says so.
     /// </summary>
-    public LogIndex WrittenIndex { get; private set; }
+    public LogIndex LastIndexTakenForWrite { get; private set; }
 
-    public bool HasUnwrittenEntries => WrittenIndex < LastIndex;
+    public bool HasUnwrittenEntries => LastIndexTakenForWrite < LastIndex;
 
-    public RaftEntry this[LogIndex index] => _entries[checked((int)(index - BaseIndex - 1))];
+    public RaftEntry this[LogIndex index] => _entries[checked((int)(index - LastCompactedIndex - 1))];
 
     /// <summary>The term at an index, or null when it is cut off or beyond the end.</summary>
     public Term? TermAt(LogIndex index)
     {
-        if (index < BaseIndex || index > LastIndex)
+        if (index < LastCompactedIndex || index > LastIndex)
         {
             return null;
         }
 
-        return index == BaseIndex ? BaseTerm : this[index].Term;
+        return index == LastCompactedIndex ? LastCompactedTerm : this[index].Term;
     }
 
     /// <summary>
@@ -84,10 +84,10 @@ public sealed class RaftLog
     /// </summary>
     public void TruncateAfter(LogIndex lastIndex)
     {
-        _entries.RemoveRange(checked((int)(lastIndex - BaseIndex)), checked((int)(LastIndex - lastIndex)));
+        _entries.RemoveRange(checked((int)(lastIndex - LastCompactedIndex)), checked((int)(LastIndex - lastIndex)));
         _cachedSlice = [];
         FlushedIndex = LogIndex.Min(FlushedIndex, lastIndex);
-        WrittenIndex = LogIndex.Min(WrittenIndex, lastIndex);
+        LastIndexTakenForWrite = LogIndex.Min(LastIndexTakenForWrite, lastIndex);
     }
 
     /// <summary>Forgets everything: the log goes on behind a snapshot that is durable.</summary>
@@ -95,19 +95,19 @@ public sealed class RaftLog
     {
         _entries.Clear();
         _cachedSlice = [];
-        BaseIndex = index;
-        BaseTerm = term;
+        LastCompactedIndex = index;
+        LastCompactedTerm = term;
         FlushedIndex = index;
-        WrittenIndex = index;
+        LastIndexTakenForWrite = index;
     }
 
     /// <summary>
-    /// How far back from an index the log goes with so many entries of so many bytes; at most to <see cref="BaseIndex"/>.
+    /// How far back from an index the log goes with so many entries of so many bytes; at most to <see cref="LastCompactedIndex"/>.
     /// </summary>
     public LogIndex FindCompactionIndex(LogIndex from, int maxEntries, long maxBytes)
     {
         var index = from;
-        for (; index > BaseIndex && from - index < maxEntries; index -= 1)
+        for (; index > LastCompactedIndex && from - index < maxEntries; index -= 1)
         {
             maxBytes -= this[index].EstimatedBytes;
             if (maxBytes < 0)
@@ -122,19 +122,19 @@ public sealed class RaftLog
     /// <summary>Drops the entries up to an index that a durable snapshot covers.</summary>
     public void CompactTo(LogIndex index)
     {
-        if (index <= BaseIndex)
+        if (index <= LastCompactedIndex)
         {
             return;
         }
 
         var term = TermAt(index)
             ?? throw new RaftInvariantException($"Cannot cut the log at {index}: it ends at {LastIndex}.");
-        _entries.RemoveRange(0, checked((int)(index - BaseIndex)));
+        _entries.RemoveRange(0, checked((int)(index - LastCompactedIndex)));
         _cachedSlice = [];
-        BaseIndex = index;
-        BaseTerm = term;
+        LastCompactedIndex = index;
+        LastCompactedTerm = term;
         FlushedIndex = LogIndex.Max(FlushedIndex, index);
-        WrittenIndex = LogIndex.Max(WrittenIndex, index);
+        LastIndexTakenForWrite = LogIndex.Max(LastIndexTakenForWrite, index);
     }
 
     /// <summary>
@@ -147,7 +147,7 @@ public sealed class RaftLog
             return ReadOnlyMemory<RaftEntry>.Empty;
         }
 
-        var start = checked((int)(from - BaseIndex - 1));
+        var start = checked((int)(from - LastCompactedIndex - 1));
         var count = 0;
         for (long bytes = 0; start + count < _entries.Count; count++)
         {
@@ -167,16 +167,16 @@ public sealed class RaftLog
         return _cachedSlice;
     }
 
-    /// <summary>Takes the entries to be written next; <see cref="MarkFlushed"/> reports them flushed.</summary>
+    /// <summary>Takes the entries to be written next; <see cref="MarkTakenEntriesFlushed"/> reports them flushed.</summary>
     public ReadOnlyMemory<RaftEntry> TakeUnwrittenEntries(int maxBytes)
     {
-        var entries = Slice(WrittenIndex + 1, maxBytes);
-        WrittenIndex += entries.Length;
+        var entries = Slice(LastIndexTakenForWrite + 1, maxBytes);
+        LastIndexTakenForWrite += entries.Length;
         return entries;
     }
 
     /// <summary>What was taken last is flushed.</summary>
-    public void MarkFlushed() => FlushedIndex = LogIndex.Max(FlushedIndex, WrittenIndex);
+    public void MarkTakenEntriesFlushed() => FlushedIndex = LogIndex.Max(FlushedIndex, LastIndexTakenForWrite);
 
     /// <summary>
     /// The largest index up to one whose term is at most <paramref name="term"/>: nothing behind it can match.
@@ -184,7 +184,7 @@ public sealed class RaftLog
     public LogIndex FindLastIndexWithTermAtMost(LogIndex index, Term term)
     {
         var candidate = LogIndex.Min(index, LastIndex);
-        while (candidate > BaseIndex && this[candidate].Term > term)
+        while (candidate > LastCompactedIndex && this[candidate].Term > term)
         {
             candidate -= 1;
         }

@@ -14,8 +14,8 @@ public sealed partial class RaftMachine
     private bool _isLeadershipTransferCampaign;
 
     // The connection of the leader _lost closed: until then the others campaign in turn.
-    private MemberId _disconnectedLeader;
-    private Instant _staggeredElectionDeadline = Instant.DistantPast;
+    private MemberId _disconnectedLeaderId;
+    private Instant _staggeredElectionPeriodEnd = Instant.DistantPast;
 
     /// <summary>
     /// A leader was heard within the shortest election time-out, so that nobody else may be elected meanwhile.
@@ -28,17 +28,18 @@ public sealed partial class RaftMachine
         _electionDeadline = _now + _random.NextInRange(_options.ElectionTimeoutMin, _options.ElectionTimeoutMax);
 
     /// <summary>Whose turn it is after the lost leader: 0 for the next member in the list.</summary>
-    private int GetCampaignRank(MemberId member) => _voters.GetRingDistance(_disconnectedLeader, member) - 1;
+    private int GetStaggeredCampaignPosition(MemberId member) =>
+        _voters.GetRingDistance(_disconnectedLeaderId, member) - 1;
 
     /// <summary>How long to ask for pre-votes; votes get a whole time-out, since they wait for disks.</summary>
     private void ResetPreVoteTimer()
     {
         ResetElectionTimer();
-        if (_now < _staggeredElectionDeadline)
+        if (_now < _staggeredElectionPeriodEnd)
         {
             // Everybody has a turn before this member's next: a refusal by one that still heard the leader costs no
             // whole time-out.
-            _electionDeadline = _now + (_voters.Count * _options.FastElectionStagger);
+            _electionDeadline = _now + (_voters.Count * _options.LeaderDisconnectElectionStagger);
         }
     }
 
@@ -53,12 +54,12 @@ public sealed partial class RaftMachine
 
         if (!CanCampaign)
         {
-            ClearLeader();
+            ForgetLeaderAndFailForwardedReads();
             ResetElectionTimer();
             return;
         }
 
-        ClearLeader();
+        ForgetLeaderAndFailForwardedReads();
         ResetPreVoteTimer();
         if (!_options.PreVote)
         {
@@ -78,7 +79,7 @@ public sealed partial class RaftMachine
 
     private void StartElection(bool isTransfer)
     {
-        ClearLeader();
+        ForgetLeaderAndFailForwardedReads();
         ResetElectionTimer();
         Role = RaftRole.Candidate;
         _isLeadershipTransferCampaign = isTransfer;
@@ -94,10 +95,13 @@ public sealed partial class RaftMachine
             && !HasRecentLeaderContact
             && _log.IsCandidateUpToDate(request.LastLogIndex, request.LastLogTerm)
             && !HasCampaignPriorityOver(from, request);
-        if (granted && _now < _staggeredElectionDeadline)
+        if (granted && _now < _staggeredElectionPeriodEnd)
         {
             // Its campaign is under way: this member's turn comes when that has had its time.
-            _electionDeadline = Instant.Max(_electionDeadline, _now + (_voters.Count * _options.FastElectionStagger));
+            _electionDeadline = Instant.Max(
+                _electionDeadline,
+                _now + (_voters.Count * _options.LeaderDisconnectElectionStagger)
+            );
         }
 
         Send(from, new PreVoteReply(granted ? request.Term : Term, granted));
@@ -106,9 +110,9 @@ public sealed partial class RaftMachine
     /// <summary>Of two with equal logs that campaign at once after a lost leader, the first in turn goes on.</summary>
     private bool HasCampaignPriorityOver(MemberId other, PreVoteRequest request) =>
         Role == RaftRole.PreCandidate
-        && _now < _staggeredElectionDeadline
+        && _now < _staggeredElectionPeriodEnd
         && (request.LastLogIndex, request.LastLogTerm) == (_log.LastIndex, _log.LastTerm)
-        && GetCampaignRank(_options.Self) < GetCampaignRank(other);
+        && GetStaggeredCampaignPosition(_options.Self) < GetStaggeredCampaignPosition(other);
 
     private void HandlePreVoteReply(MemberId from, PreVoteReply reply)
     {
@@ -180,11 +184,11 @@ public sealed partial class RaftMachine
         _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
         foreach (var progress in _memberProgress)
         {
-            progress.Reset(_log.LastIndex);
+            progress.ResetForNewTerm(_log.LastIndex);
         }
 
-        ResetReads();
-        if (!_options.SkipNoOpWhenCommitted || CommitIndex < _log.LastIndex)
+        ResetReadsAndHeartbeatRound();
+        if (!_options.SkipNoOpWhenLogIsFullyCommitted || CommitIndex < _log.LastIndex)
         {
             _log.Append(new RaftEntry(_log.LastIndex + 1, Term, EntryKind.NoOp, default));
         }
@@ -192,9 +196,9 @@ public sealed partial class RaftMachine
         _termStartIndex = _log.LastIndex;
     }
 
-    private void ClearLeaderState()
+    private void ClearOwnLeadershipState()
     {
-        FailReads();
+        FailOwnReadsAndDropFollowerReads();
         CloseOutgoingSnapshot();
         _leadershipTransferTarget = MemberId.None;
         _lastIndexMatchingLeader = default;
@@ -204,7 +208,7 @@ public sealed partial class RaftMachine
 
     private void TickLeader()
     {
-        if (_now >= _quorumCheckDeadline && !CheckQuorumActive() && _options.CheckQuorum)
+        if (_now >= _quorumCheckDeadline && !CheckQuorumAndResetActivity() && _options.CheckQuorum)
         {
             BecomeFollower(Term, MemberId.None);
             return;
@@ -226,10 +230,10 @@ public sealed partial class RaftMachine
         }
     }
 
-    private bool CheckQuorumActive()
+    private bool CheckQuorumAndResetActivity()
     {
         var activeVoters = CountVotersWhere(voter => voter.IsRecentlyActive);
-        Array.ForEach(_peerProgress, progress => progress.ResetActivity());
+        Array.ForEach(_peerProgress, progress => progress.StartNewQuorumCheckPeriod());
 
         _quorumCheckDeadline = _now + _options.ElectionTimeoutMin;
         return activeVoters >= _voters.QuorumSize;
@@ -259,7 +263,7 @@ public sealed partial class RaftMachine
         _lastIndexMatchingLeader = default;
         _leaderCommitIndex = default;
         _lastIndexAckedToLeader = default;
-        _isAckDue = false;
+        _isAppendAckDue = false;
         AbortIncomingSnapshot();
         SetHardState(term, vote);
     }
@@ -271,7 +275,7 @@ public sealed partial class RaftMachine
     {
         if (Role == RaftRole.Leader)
         {
-            ClearLeaderState();
+            ClearOwnLeadershipState();
         }
 
         if (term > Term)
@@ -307,11 +311,11 @@ public sealed partial class RaftMachine
         }
 
         _lastLeaderContact = _now;
-        _staggeredElectionDeadline = Instant.DistantPast;
+        _staggeredElectionPeriodEnd = Instant.DistantPast;
         ResetElectionTimer();
     }
 
-    private void ClearLeader()
+    private void ForgetLeaderAndFailForwardedReads()
     {
         FailForwardedReads();
         Leader = MemberId.None;

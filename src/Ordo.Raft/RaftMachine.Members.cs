@@ -56,7 +56,7 @@ public sealed partial class RaftMachine
     /// </summary>
     public bool IsFollowerCaughtUp(MemberId member) =>
         Role == RaftRole.Leader
-        && FindProgress(member) is { Mode: ReplicationMode.Pipeline } progress
+        && FindFollowerProgress(member) is { Mode: ReplicationMode.Pipeline } progress
         && progress.MatchIndex >= _commitIndexAtLastHeartbeat;
 
     /// <summary>Offers another membership, of which one vote differs at most.</summary>
@@ -74,7 +74,7 @@ public sealed partial class RaftMachine
             return false;
         }
 
-        return TryAppend(origin, command, EntryKind.ConfigurationChange, notifyAll: true);
+        return TryAppendProposal(origin, command, EntryKind.ConfigurationChange, notifyAll: true);
     }
 
     /// <summary>An entry is in the log: what it says of the members is in force.</summary>
@@ -83,7 +83,7 @@ public sealed partial class RaftMachine
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
             _membershipHistory.Add((entry.Index, Membership.Read(entry.Command.Span)));
-            RebuildProgress();
+            RebuildVotersAndProgress();
         }
     }
 
@@ -92,7 +92,7 @@ public sealed partial class RaftMachine
     {
         if (_membershipHistory.RemoveAll(membership => membership.Since > lastIndex) > 0)
         {
-            RebuildProgress();
+            RebuildVotersAndProgress();
         }
     }
 
@@ -101,21 +101,21 @@ public sealed partial class RaftMachine
     {
         _membershipHistory.RemoveAll(membership => membership.Since <= index || membership.Since > _log.LastIndex);
         _membershipHistory.Insert(0, (index, members));
-        RebuildProgress();
+        RebuildVotersAndProgress();
     }
 
-    private void RebuildProgress()
+    private void RebuildVotersAndProgress()
     {
         _voters = new VoterSet(Membership.Voters);
-        _memberProgress = [.. Membership.AllMembers.Select(GetOrCreateProgress)];
+        _memberProgress = [.. Membership.AllMembers.Select(GetOrCreateFollowerProgress)];
         _peerProgress = Array.FindAll(_memberProgress, progress => progress.Member != _options.Self);
         _voterProgress = Array.FindAll(_memberProgress, progress => _voters.IndexOf(progress.Member) >= 0);
         _matchIndexBuffer = new long[_voters.Count];
     }
 
-    private FollowerProgress GetOrCreateProgress(MemberId member)
+    private FollowerProgress GetOrCreateFollowerProgress(MemberId member)
     {
-        if (FindProgress(member) is { } existing)
+        if (FindFollowerProgress(member) is { } existing)
         {
             return existing;
         }
@@ -123,14 +123,14 @@ public sealed partial class RaftMachine
         var progress = new FollowerProgress(member);
         if (Role == RaftRole.Leader)
         {
-            progress.Reset(_log.LastIndex);
+            progress.ResetForNewTerm(_log.LastIndex);
         }
 
         return progress;
     }
 
     /// <summary>Null for somebody who does not take part, or does no more.</summary>
-    private FollowerProgress? FindProgress(MemberId member)
+    private FollowerProgress? FindFollowerProgress(MemberId member)
     {
         foreach (var progress in _memberProgress)
         {

@@ -17,11 +17,11 @@ public sealed partial class RaftMachine
     /// </summary>
     private const int MaxForwardedReadBarriers = 1024;
 
-    private readonly List<(MemberId From, long BarrierId)> _waitingReadBarriers = [];
+    private readonly List<(MemberId From, long BarrierId)> _readBarriersAwaitingNextRound = [];
     private readonly List<(MemberId From, long BarrierId)> _readBarriersInCurrentRound = [];
     private readonly List<long> _forwardedReadBarrierIds = [];
     private LogIndex _readIndex;
-    private long _readHeartbeatRound;
+    private long _heartbeatRoundConfirmingReads;
     private long _heartbeatRound;
 
     /// <summary>Asks for a point in the order that covers everything acknowledged before this call.</summary>
@@ -32,7 +32,7 @@ public sealed partial class RaftMachine
     {
         if (Role == RaftRole.Leader)
         {
-            _waitingReadBarriers.Add((_options.Self, barrierId));
+            _readBarriersAwaitingNextRound.Add((_options.Self, barrierId));
         }
         else if (Leader.IsNone)
         {
@@ -50,18 +50,18 @@ public sealed partial class RaftMachine
         }
     }
 
-    private void ResetReads()
+    private void ResetReadsAndHeartbeatRound()
     {
         _heartbeatRound = 0;
-        _waitingReadBarriers.Clear();
+        _readBarriersAwaitingNextRound.Clear();
         _readBarriersInCurrentRound.Clear();
     }
 
     private void HandleReadIndexRequest(MemberId from, ReadIndexRequest request)
     {
-        if (Role == RaftRole.Leader && _waitingReadBarriers.Count < MaxWaitingReadBarriers)
+        if (Role == RaftRole.Leader && _readBarriersAwaitingNextRound.Count < MaxWaitingReadBarriers)
         {
-            _waitingReadBarriers.Add((from, request.RequestId));
+            _readBarriersAwaitingNextRound.Add((from, request.RequestId));
         }
     }
 
@@ -82,22 +82,26 @@ public sealed partial class RaftMachine
     /// <remarks>
     /// A read joins only a round that starts after it came; none starts before an entry of the own term is committed.
     /// </remarks>
-    private void ConfirmReads()
+    private void AdvanceReadIndexRounds()
     {
         if (_readBarriersInCurrentRound.Count > 0 && IsReadRoundConfirmed())
         {
             CompleteReadRound();
         }
 
-        if (_readBarriersInCurrentRound.Count > 0 || _waitingReadBarriers.Count == 0 || CommitIndex < _termStartIndex)
+        if (
+            _readBarriersInCurrentRound.Count > 0
+            || _readBarriersAwaitingNextRound.Count == 0
+            || CommitIndex < _termStartIndex
+        )
         {
             return;
         }
 
-        _readHeartbeatRound = _heartbeatRound + 1;
+        _heartbeatRoundConfirmingReads = _heartbeatRound + 1;
         _readIndex = CommitIndex;
-        _readBarriersInCurrentRound.AddRange(_waitingReadBarriers);
-        _waitingReadBarriers.Clear();
+        _readBarriersInCurrentRound.AddRange(_readBarriersAwaitingNextRound);
+        _readBarriersAwaitingNextRound.Clear();
         if (IsReadRoundConfirmed())
         {
             CompleteReadRound();
@@ -113,7 +117,8 @@ public sealed partial class RaftMachine
         var confirmed = 0;
         foreach (var voter in _voterProgress)
         {
-            confirmed += voter.Member == _options.Self || voter.AckedHeartbeatRound >= _readHeartbeatRound ? 1 : 0;
+            confirmed +=
+                voter.Member == _options.Self || voter.AckedHeartbeatRound >= _heartbeatRoundConfirmingReads ? 1 : 0;
         }
 
         return confirmed >= _voters.QuorumSize;
@@ -129,9 +134,9 @@ public sealed partial class RaftMachine
                 continue;
             }
 
-            if (FindProgress(from) is { } progress)
+            if (FindFollowerProgress(from) is { } progress)
             {
-                progress.AwaitedCommitIndex = LogIndex.Max(progress.AwaitedCommitIndex, _readIndex);
+                progress.CommitIndexAwaitedByClients = LogIndex.Max(progress.CommitIndexAwaitedByClients, _readIndex);
             }
 
             Send(from, new ReadIndexReply(Term, barrierId, _readIndex));
@@ -141,13 +146,13 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>The leadership is over: own barriers fail, followers ask the next leader.</summary>
-    private void FailReads()
+    private void FailOwnReadsAndDropFollowerReads()
     {
-        FailLocalReads(_waitingReadBarriers);
-        FailLocalReads(_readBarriersInCurrentRound);
+        FailOwnReadsAndClearList(_readBarriersAwaitingNextRound);
+        FailOwnReadsAndClearList(_readBarriersInCurrentRound);
     }
 
-    private void FailLocalReads(List<(MemberId From, long BarrierId)> reads)
+    private void FailOwnReadsAndClearList(List<(MemberId From, long BarrierId)> reads)
     {
         foreach (var (from, barrierId) in reads)
         {

@@ -17,9 +17,9 @@ public sealed partial class RaftMachine
     private LogIndex _lastIndexMatchingLeader;
     private LogIndex _leaderCommitIndex;
     private LogIndex _lastIndexAckedToLeader;
-    private bool _isAckDue;
+    private bool _isAppendAckDue;
 
-    private Instant NextLeaderDeadline => Instant.Min(_nextHeartbeatAt, _quorumCheckDeadline);
+    private Instant NextHeartbeatOrQuorumCheckAt => Instant.Min(_nextHeartbeatAt, _quorumCheckDeadline);
 
     /// <summary>Whether <see cref="TryPropose"/> would take a command now.</summary>
     public bool CanAcceptProposals =>
@@ -34,9 +34,9 @@ public sealed partial class RaftMachine
     /// Whether somebody at any member may wait for it: then all hear at once that it is ordered.
     /// </param>
     public bool TryPropose(MemberId origin, ReadOnlyMemory<byte> command, bool notifyAll = false) =>
-        TryAppend(origin, command, EntryKind.Command, notifyAll);
+        TryAppendProposal(origin, command, EntryKind.Command, notifyAll);
 
-    private bool TryAppend(MemberId origin, ReadOnlyMemory<byte> command, EntryKind kind, bool notifyAll)
+    private bool TryAppendProposal(MemberId origin, ReadOnlyMemory<byte> command, EntryKind kind, bool notifyAll)
     {
         if (!CanAcceptProposals)
         {
@@ -51,7 +51,7 @@ public sealed partial class RaftMachine
         {
             if (notifyAll || progress.Member == origin)
             {
-                progress.AwaitedCommitIndex = entry.Index;
+                progress.CommitIndexAwaitedByClients = entry.Index;
             }
         }
 
@@ -77,7 +77,7 @@ public sealed partial class RaftMachine
     /// <summary>
     /// Commits what a majority has flushed, if it is of the own term (figure 8: never an older one by counting).
     /// </summary>
-    private void AdvanceLeaderCommit()
+    private void AdvanceCommitIndexByQuorum()
     {
         for (var voterIndex = 0; voterIndex < _voterProgress.Length; voterIndex++)
         {
@@ -103,24 +103,24 @@ public sealed partial class RaftMachine
         StepDownIfRemoved();
     }
 
-    private void SendToFollowers()
+    private void ReplicateToFollowers()
     {
         foreach (var progress in _peerProgress)
         {
-            SendEntries(progress);
+            SendEntriesOrSnapshot(progress);
             SendCommitNotice(progress);
         }
 
-        ContinueLeadershipTransfer();
+        SendTimeoutNowIfTargetCaughtUp();
         if (_outgoingSnapshot is not null && !IsSendingSnapshot())
         {
             CloseOutgoingSnapshot();
         }
     }
 
-    private void SendEntries(FollowerProgress follower)
+    private void SendEntriesOrSnapshot(FollowerProgress follower)
     {
-        if (follower.Mode != ReplicationMode.Snapshot && follower.NextIndex <= _log.BaseIndex)
+        if (follower.Mode != ReplicationMode.Snapshot && follower.NextIndex <= _log.LastCompactedIndex)
         {
             follower.BecomeSnapshot();
         }
@@ -131,21 +131,23 @@ public sealed partial class RaftMachine
                 SendSnapshotChunks(follower);
                 break;
             case ReplicationMode.Probe when !follower.IsProbeInFlight:
-                follower.ProbeLastIndex = SendAppend(follower);
+                follower.ProbeLastIndex = SendAppendEntries(follower);
                 follower.IsProbeInFlight = true;
-                follower.HeartbeatRoundAtLastSend = _heartbeatRound;
+                follower.HeartbeatRoundAtLastProbeOrChunk = _heartbeatRound;
                 break;
             case ReplicationMode.Pipeline:
-                while (follower.NextIndex <= _log.LastIndex && follower.InflightCount < _options.MaxInflightAppends)
+                while (
+                    follower.NextIndex <= _log.LastIndex && follower.InflightAppendCount < _options.MaxInflightAppends
+                )
                 {
-                    follower.OnEntriesSent(SendAppend(follower));
+                    follower.OnEntriesSent(SendAppendEntries(follower));
                 }
 
                 break;
         }
     }
 
-    private LogIndex SendAppend(FollowerProgress follower)
+    private LogIndex SendAppendEntries(FollowerProgress follower)
     {
         var previous = follower.NextIndex - 1;
         var previousTerm = _log.TermAt(previous) ?? throw new RaftInvariantException($"Entry {previous} is cut off.");
@@ -165,7 +167,7 @@ public sealed partial class RaftMachine
             CommitIndex,
             follower.Mode == ReplicationMode.Pipeline ? follower.NextIndex - 1 : follower.MatchIndex
         );
-        if (commitIndex > follower.SentCommitIndex && follower.SentCommitIndex < follower.AwaitedCommitIndex)
+        if (commitIndex > follower.SentCommitIndex && follower.SentCommitIndex < follower.CommitIndexAwaitedByClients)
         {
             follower.SentCommitIndex = commitIndex;
             Send(follower.Member, new CommitNotice(Term, commitIndex));
@@ -197,9 +199,9 @@ public sealed partial class RaftMachine
             return;
         }
 
-        AppendNewEntries(entries);
+        TruncateConflictsAndAppend(entries);
         _lastIndexMatchingLeader = LogIndex.Max(_lastIndexMatchingLeader, previous + entries.Length);
-        _isAckDue = true;
+        _isAppendAckDue = true;
         AdvanceCommit(LogIndex.Min(LogIndex.Max(request.LeaderCommit, _leaderCommitIndex), _lastIndexMatchingLeader));
     }
 
@@ -217,7 +219,7 @@ public sealed partial class RaftMachine
         }
     }
 
-    private void AppendNewEntries(ReadOnlySpan<RaftEntry> entries)
+    private void TruncateConflictsAndAppend(ReadOnlySpan<RaftEntry> entries)
     {
         foreach (var entry in entries)
         {
@@ -256,25 +258,28 @@ public sealed partial class RaftMachine
     /// <summary>
     /// Acknowledges what of the leader's log is flushed; with a flush still to come, it waits for that.
     /// </summary>
-    private void AcknowledgeEntries()
+    private void AcknowledgeFlushedEntries()
     {
         var flushed = LogIndex.Min(_lastIndexMatchingLeader, _log.FlushedIndex);
         if (
             Leader.IsNone
-            || (flushed <= _lastIndexAckedToLeader && !(_isAckDue && _lastIndexMatchingLeader <= _log.FlushedIndex))
+            || (
+                flushed <= _lastIndexAckedToLeader
+                && !(_isAppendAckDue && _lastIndexMatchingLeader <= _log.FlushedIndex)
+            )
         )
         {
             return;
         }
 
         _lastIndexAckedToLeader = flushed;
-        _isAckDue = false;
+        _isAppendAckDue = false;
         Send(Leader, new AppendAccepted(Term, flushed));
     }
 
     private void HandleAppendAccepted(MemberId from, AppendAccepted reply)
     {
-        if (Role == RaftRole.Leader && FindProgress(from) is { } progress)
+        if (Role == RaftRole.Leader && FindFollowerProgress(from) is { } progress)
         {
             var probeArrived = progress.Mode == ReplicationMode.Probe && reply.MatchIndex >= progress.NextIndex - 1;
             UpdateFollowerProgress(
@@ -302,7 +307,7 @@ public sealed partial class RaftMachine
         var logsMatch = follower.Mode switch
         {
             ReplicationMode.Probe => receivedIndex >= follower.NextIndex - 1 || advanced,
-            ReplicationMode.Snapshot => follower.MatchIndex >= _log.BaseIndex,
+            ReplicationMode.Snapshot => follower.MatchIndex >= _log.LastCompactedIndex,
             _ => false,
         };
         if (logsMatch)
@@ -313,7 +318,7 @@ public sealed partial class RaftMachine
 
     private void HandleAppendRejected(MemberId from, AppendRejected reply)
     {
-        if (Role != RaftRole.Leader || FindProgress(from) is not { } progress)
+        if (Role != RaftRole.Leader || FindFollowerProgress(from) is not { } progress)
         {
             return;
         }
@@ -321,7 +326,7 @@ public sealed partial class RaftMachine
         progress.IsRecentlyActive = true;
         if (_options.AllowFollowerLogLoss && reply.RejectedIndex <= progress.MatchIndex)
         {
-            progress.ResetMatchIndex();
+            progress.ResetMatchIndexAndProbe();
             return;
         }
 
@@ -366,7 +371,7 @@ public sealed partial class RaftMachine
 
     private void HandleHeartbeatReply(MemberId from, HeartbeatReply reply)
     {
-        if (Role != RaftRole.Leader || FindProgress(from) is not { } progress)
+        if (Role != RaftRole.Leader || FindFollowerProgress(from) is not { } progress)
         {
             return;
         }
@@ -375,26 +380,26 @@ public sealed partial class RaftMachine
         UpdateFollowerProgress(progress, reply.MatchIndex, reply.ReceivedIndex);
         var lost =
             progress.Mode == ReplicationMode.Pipeline
-                ? reply.Round >= progress.AwaitedHeartbeatRound
+                ? reply.Round >= progress.LossDetectionHeartbeatRound
                     && reply.ReceivedIndex < progress.LastIndexSentBeforeHeartbeat
-                : reply.Round > progress.HeartbeatRoundAtLastSend;
+                : reply.Round > progress.HeartbeatRoundAtLastProbeOrChunk;
         if (lost)
         {
-            RestartReplication(progress); // What was sent before that heartbeat has not arrived.
+            ResendUnacknowledgedData(progress); // What was sent before that heartbeat has not arrived.
         }
     }
 
     /// <summary>
     /// What is under way may be lost: a pipeline goes back to the match, and a probe asks for its own again.
     /// </summary>
-    private static void RestartReplication(FollowerProgress progress)
+    private static void ResendUnacknowledgedData(FollowerProgress progress)
     {
         switch (progress.Mode)
         {
             case ReplicationMode.Snapshot:
                 progress.SnapshotSentOffset = progress.SnapshotAckedOffset;
-                progress.IsSnapshotPaused = false;
-                progress.IsProbingSnapshot = true;
+                progress.IsSnapshotSendPaused = false;
+                progress.IsSendingOneChunkAtATime = true;
                 break;
             case ReplicationMode.Probe:
                 progress.IsProbeInFlight = false;

@@ -17,7 +17,7 @@ public sealed partial class RaftMachine
     private long _incomingSnapshotTotalBytes;
     private long _snapshotReceivedOffset;
     private long _snapshotWrittenOffset;
-    private Instant _snapshotRetryAt = Instant.DistantPast;
+    private Instant _incomingSnapshotRetryAt = Instant.DistantPast;
 
     /// <summary>A snapshot up to this index is durable here, so that entries up to it may go.</summary>
     /// <remarks>The last <paramref name="retainEntries"/> of them stay, as far as they weigh no more than
@@ -42,9 +42,9 @@ public sealed partial class RaftMachine
     }
 
     /// <summary>
-    /// The snapshot asked for by <see cref="RaftEffects.ShouldOpenSnapshot"/> is open; this says which one it is.
+    /// The snapshot asked for by <see cref="RaftEffects.ShouldOpenOutgoingSnapshot"/> is open; this says which one it is.
     /// </summary>
-    public void OnSnapshotOpened(SnapshotPart snapshot)
+    public void OnOutgoingSnapshotOpened(SnapshotPart snapshot)
     {
         _isSnapshotOpenPending = false;
         if (Role == RaftRole.Leader && IsSendingSnapshot() && _log.TermAt(snapshot.Index) is not null)
@@ -53,14 +53,14 @@ public sealed partial class RaftMachine
         }
         else
         {
-            _effects.ShouldCloseSnapshot = true;
+            _effects.ShouldCloseOutgoingSnapshot = true;
         }
     }
 
     /// <summary>
     /// The open snapshot was damaged, and there is another one: whoever takes it begins anew with that.
     /// </summary>
-    public void OnSnapshotReplaced()
+    public void OnOutgoingSnapshotReplaced()
     {
         foreach (var progress in _memberProgress)
         {
@@ -74,10 +74,10 @@ public sealed partial class RaftMachine
         CloseOutgoingSnapshot();
     }
 
-    /// <summary>A part asked for by <see cref="RaftEffects.SnapshotReadRequests"/>.</summary>
+    /// <summary>A part asked for by <see cref="RaftEffects.SnapshotPartsToRead"/>.</summary>
     public void OnSnapshotPartRead(MemberId to, SnapshotPart part)
     {
-        if (FindProgress(to) is { IsSnapshotReadPending: true } progress)
+        if (FindFollowerProgress(to) is { IsSnapshotReadPending: true } progress)
         {
             progress.IsSnapshotReadPending = false;
             progress.BufferedSnapshotPart = part;
@@ -114,7 +114,7 @@ public sealed partial class RaftMachine
         CommitIndex = LogIndex.Max(CommitIndex, index);
         _lastApplied = index;
         _lastIndexMatchingLeader = LogIndex.Max(_lastIndexMatchingLeader, index);
-        _isAckDue = true;
+        _isAppendAckDue = true;
         return true;
     }
 
@@ -142,36 +142,38 @@ public sealed partial class RaftMachine
     /// <summary>
     /// That snapshot could not be written for want of room: nothing changed, and after a while it is asked for again.
     /// </summary>
-    public void OnSnapshotWriteFailed(LogIndex index, Instant now)
+    public void OnIncomingSnapshotWriteFailed(LogIndex index, Instant now)
     {
         _now = now;
         _incomingSnapshotIndex = index == _incomingSnapshotIndex ? default : _incomingSnapshotIndex;
-        _snapshotRetryAt = now + _options.SnapshotRetryDelay;
+        _incomingSnapshotRetryAt = now + _options.SnapshotDiskFullRetryDelay;
     }
 
     /// <summary>A follower that does not answer takes nothing: neither an open file nor log is kept for it.</summary>
     private bool IsSendingSnapshot() =>
-        Array.Exists(_memberProgress, p => p is { Mode: ReplicationMode.Snapshot, IsResponsive: true });
+        Array.Exists(_memberProgress, p =>
+            p is { Mode: ReplicationMode.Snapshot, WasActiveInLastTwoQuorumChecks: true }
+        );
 
     /// <summary>Sends pieces until so many are under way that the follower always has one to take in.</summary>
     private void SendSnapshotChunks(FollowerProgress follower)
     {
-        if (follower.IsSnapshotPaused || !follower.IsResponsive)
+        if (follower.IsSnapshotSendPaused || !follower.WasActiveInLastTwoQuorumChecks)
         {
             return;
         }
 
-        if (_outgoingSnapshot is not { } snapshot || snapshot.Index < _log.BaseIndex)
+        if (_outgoingSnapshot is not { } snapshot || snapshot.Index < _log.LastCompactedIndex)
         {
             _outgoingSnapshot = null;
-            _effects.ShouldOpenSnapshot |= !_isSnapshotOpenPending;
+            _effects.ShouldOpenOutgoingSnapshot |= !_isSnapshotOpenPending;
             _isSnapshotOpenPending = true;
             follower.BecomeSnapshot();
             return;
         }
 
-        follower.HeartbeatRoundAtLastSend = _heartbeatRound;
-        while (!follower.IsSnapshotPaused)
+        follower.HeartbeatRoundAtLastProbeOrChunk = _heartbeatRound;
+        while (!follower.IsSnapshotSendPaused)
         {
             var offset = Math.Min(follower.SnapshotSentOffset, snapshot.TotalBytes);
             var bytes =
@@ -186,7 +188,7 @@ public sealed partial class RaftMachine
                 if (!follower.IsSnapshotReadPending)
                 {
                     follower.IsSnapshotReadPending = true;
-                    _effects.SnapshotReadRequests.Add((follower.Member, offset));
+                    _effects.SnapshotPartsToRead.Add((follower.Member, offset));
                 }
 
                 return;
@@ -198,8 +200,8 @@ public sealed partial class RaftMachine
                 new SnapshotChunk(Term, snapshot.Index, snapshot.Term, offset, snapshot.TotalBytes, bytes)
             );
             follower.SnapshotSentOffset = offset + bytes.Length;
-            follower.IsSnapshotPaused =
-                follower.IsProbingSnapshot
+            follower.IsSnapshotSendPaused =
+                follower.IsSendingOneChunkAtATime
                 || follower.SnapshotSentOffset >= snapshot.TotalBytes
                 || follower.SnapshotSentOffset - follower.SnapshotAckedOffset
                     >= _options.MaxInflightSnapshotChunks * _options.SnapshotChunkBytes;
@@ -208,13 +210,13 @@ public sealed partial class RaftMachine
 
     private void CloseOutgoingSnapshot()
     {
-        _effects.ShouldCloseSnapshot |= _outgoingSnapshot is not null;
+        _effects.ShouldCloseOutgoingSnapshot |= _outgoingSnapshot is not null;
         _outgoingSnapshot = null;
     }
 
     private void HandleSnapshotProgress(MemberId from, SnapshotProgress reply)
     {
-        if (Role != RaftRole.Leader || FindProgress(from) is not { } progress)
+        if (Role != RaftRole.Leader || FindFollowerProgress(from) is not { } progress)
         {
             return;
         }
@@ -234,8 +236,8 @@ public sealed partial class RaftMachine
                     ? reply.NextOffset
                     : Math.Max(progress.SnapshotSentOffset, reply.NextOffset);
             progress.SnapshotAckedOffset = reply.NextOffset;
-            progress.IsProbingSnapshot = false;
-            progress.IsSnapshotPaused = progress.SnapshotSentOffset >= snapshot.TotalBytes; // All under way: the acknowledgement comes after the install.
+            progress.IsSendingOneChunkAtATime = false;
+            progress.IsSnapshotSendPaused = progress.SnapshotSentOffset >= snapshot.TotalBytes; // All under way: the acknowledgement comes after the install.
         }
     }
 
@@ -248,7 +250,7 @@ public sealed partial class RaftMachine
                 _lastIndexMatchingLeader,
                 LogIndex.Min(chunk.LastIncludedIndex, CommitIndex)
             );
-            _isAckDue = true;
+            _isAppendAckDue = true;
             return;
         }
 
@@ -256,7 +258,7 @@ public sealed partial class RaftMachine
         if (
             chunk.TotalBytes < 0
             || (!_hasFreeSpace && chunk.LastIncludedIndex != _incomingSnapshotIndex)
-            || _now < _snapshotRetryAt
+            || _now < _incomingSnapshotRetryAt
         )
         {
             return; // The leader asks again with each round of heartbeats, with one piece.

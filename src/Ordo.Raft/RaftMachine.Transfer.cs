@@ -55,12 +55,12 @@ public sealed partial class RaftMachine
         return best?.Member ?? MemberId.None;
     }
 
-    private void ContinueLeadershipTransfer()
+    private void SendTimeoutNowIfTargetCaughtUp()
     {
         if (
             _leadershipTransferTarget.IsNone
             || _isTimeoutNowSent
-            || FindProgress(_leadershipTransferTarget)?.MatchIndex != _log.LastIndex
+            || FindFollowerProgress(_leadershipTransferTarget)?.MatchIndex != _log.LastIndex
         )
         {
             return;

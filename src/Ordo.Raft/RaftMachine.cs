@@ -41,7 +41,7 @@ public sealed record RaftRecoveredState(
 
 /// <summary>Raft as a pure machine. This file holds the state of figure 2 and the rules for all servers.</summary>
 /// <remarks>
-/// <para>It is driven by calls, never waits, and <see cref="CollectEffects"/> gives what it wants done after a turn. Duties of
+/// <para>It is driven by calls, never waits, and <see cref="EndStepAndCollectEffects"/> gives what it wants done after a turn. Duties of
 /// the driver: (1) persist what <see cref="RaftEffects.BatchToPersist"/> holds and call <see cref="OnPersisted"/> once it is
 /// flushed, one batch at a time; (2) send <see cref="RaftEffects.MessagesToSend"/> at once: the machine holds back by itself
 /// what asserts something not yet flushed; (3) hand <see cref="RaftEffects.CommittedEntries"/> to the state machine in order.
@@ -83,7 +83,7 @@ public sealed partial class RaftMachine
         _votedFor = recovery.VotedFor;
         _log = new RaftLog(recovery.SnapshotIndex, recovery.SnapshotTerm, recovery.Entries.Span);
         _membershipHistory.Add((recovery.SnapshotIndex, recovery.Membership ?? new Membership(options.Voters)));
-        RebuildProgress();
+        RebuildVotersAndProgress();
         foreach (var entry in recovery.Entries.Span)
         {
             TrackMembershipChange(entry);
@@ -121,7 +121,7 @@ public sealed partial class RaftMachine
     public LogIndex FlushedIndex => _log.FlushedIndex;
 
     /// <summary>The last entry that the log no longer holds in memory.</summary>
-    public LogIndex LastCompactedIndex => _log.BaseIndex;
+    public LogIndex LastCompactedIndex => _log.LastCompactedIndex;
 
     /// <summary>
     /// The term of an entry, or null when it is cut off or not there. For checkers and for naming snapshots.
@@ -134,7 +134,7 @@ public sealed partial class RaftMachine
     /// <summary>When <see cref="Tick"/> wants to be called next.</summary>
     public Instant NextTickAt =>
         _lastApplied < MaxAppliableIndex ? _now
-        : Role == RaftRole.Leader ? NextLeaderDeadline
+        : Role == RaftRole.Leader ? NextHeartbeatOrQuorumCheckAt
         : _electionDeadline;
 
     /// <summary>Whether the batch under way takes longer to be flushed than an election does.</summary>
@@ -196,9 +196,9 @@ public sealed partial class RaftMachine
     /// <summary>A connection to or from a peer is open again.</summary>
     public void OnPeerConnected(MemberId peer)
     {
-        if (Role == RaftRole.Leader && FindProgress(peer) is { } progress && peer != _options.Self)
+        if (Role == RaftRole.Leader && FindFollowerProgress(peer) is { } progress && peer != _options.Self)
         {
-            RestartReplication(progress);
+            ResendUnacknowledgedData(progress);
         }
     }
 
@@ -206,7 +206,7 @@ public sealed partial class RaftMachine
     public void OnPeerDisconnected(MemberId peer, Instant now)
     {
         _now = now;
-        if (Role == RaftRole.Leader || peer != Leader || _options.FastElectionStagger <= TimeSpan.Zero)
+        if (Role == RaftRole.Leader || peer != Leader || _options.LeaderDisconnectElectionStagger <= TimeSpan.Zero)
         {
             return;
         }
@@ -214,11 +214,16 @@ public sealed partial class RaftMachine
         // The members behind the lost leader go in turn: two that campaign at once would split the vote, and that costs
         // a whole time-out. The first one waits a little too, until the others have seen it: who still hears the leader
         // gives no pre-vote.
-        ClearLeader();
-        (_disconnectedLeader, _staggeredElectionDeadline) = (peer, now + _options.ElectionTimeoutMin);
+        ForgetLeaderAndFailForwardedReads();
+        (_disconnectedLeaderId, _staggeredElectionPeriodEnd) = (peer, now + _options.ElectionTimeoutMin);
         _electionDeadline = Instant.Min(
             _electionDeadline,
-            now + (((8 * GetCampaignRank(_options.Self)) + 1) * _options.FastElectionStagger / 8)
+            now
+                + (
+                    ((8 * GetStaggeredCampaignPosition(_options.Self)) + 1)
+                    * _options.LeaderDisconnectElectionStagger
+                    / 8
+                )
         );
     }
 
@@ -233,7 +238,7 @@ public sealed partial class RaftMachine
         }
 
         _isPersistInFlight = false;
-        _log.MarkFlushed();
+        _log.MarkTakenEntriesFlushed();
         _flushedHardStateVersion = _flushingHardStateVersion;
         if (_flushedHardStateVersion == _hardStateVersion)
         {
@@ -262,33 +267,33 @@ public sealed partial class RaftMachine
     /// <remarks>
     /// The driver calls <see cref="ClearEffects"/> when it has carried out the effects, before it calls anything else.
     /// </remarks>
-    public RaftEffects CollectEffects(bool diskIdle)
+    public RaftEffects EndStepAndCollectEffects(bool diskIdle)
     {
         if (Role == RaftRole.Leader)
         {
-            AdvanceLeaderCommit();
+            AdvanceCommitIndexByQuorum();
         }
 
         if (Role == RaftRole.Leader)
         {
-            ConfirmReads();
-            SendToFollowers();
+            AdvanceReadIndexRounds();
+            ReplicateToFollowers();
         }
         else
         {
-            AcknowledgeEntries();
+            AcknowledgeFlushedEntries();
         }
 
         EmitCommittedEntries();
         if (diskIdle && !_isPersistInFlight)
         {
-            CreatePersistBatch();
+            EmitPersistBatchIfNeeded();
         }
 
         return _effects;
     }
 
-    /// <summary>Empties the effects that <see cref="CollectEffects"/> gave.</summary>
+    /// <summary>Empties the effects that <see cref="EndStepAndCollectEffects"/> gave.</summary>
     public void ClearEffects() => _effects.Clear();
 
     private void DispatchMessage(MemberId from, RaftMessage message)
@@ -407,7 +412,7 @@ public sealed partial class RaftMachine
         _hardStateVersion++;
     }
 
-    private void CreatePersistBatch()
+    private void EmitPersistBatchIfNeeded()
     {
         if (_hardStateVersion == _flushedHardStateVersion && !_log.HasUnwrittenEntries && !_shouldPersistCommitIndex)
         {
@@ -415,7 +420,7 @@ public sealed partial class RaftMachine
         }
 
         _shouldPersistCommitIndex = false;
-        var previous = _log.WrittenIndex;
+        var previous = _log.LastIndexTakenForWrite;
         var previousTerm = _log.TermAt(previous)
             ?? throw new RaftInvariantException($"No entry {previous} to write behind.");
         var entries = _log.TakeUnwrittenEntries(_options.MaxPersistBatchBytes);

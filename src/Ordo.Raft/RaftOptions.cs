@@ -29,7 +29,7 @@ public sealed record RaftOptions
     /// <remarks>The next member in the list campaigns almost at once (an eighth of this) instead of waiting for its
     /// time-out, and each further one this much later; when everybody had a turn it goes on so for the shortest
     /// election time-out. Default 30 ms: an election with its flushes.</remarks>
-    public TimeSpan FastElectionStagger { get; init; } = TimeSpan.FromMilliseconds(30);
+    public TimeSpan LeaderDisconnectElectionStagger { get; init; } = TimeSpan.FromMilliseconds(30);
 
     /// <summary>
     /// Ask before raising the term (thesis §9.6), so that who was cut off or removed deposes no working leader.
@@ -60,7 +60,7 @@ public sealed record RaftOptions
     /// this only with a fixed set of voters: a configuration change is safe only after the leader has committed an
     /// entry of its own term.
     /// </remarks>
-    public bool SkipNoOpWhenCommitted { get; init; }
+    public bool SkipNoOpWhenLogIsFullyCommitted { get; init; }
 
     /// <summary>
     /// The most bytes of entries in one append message; one larger entry travels alone. Default 512 KiB.
@@ -88,7 +88,7 @@ public sealed record RaftOptions
     public int MaxAppliedEntriesPerStep { get; init; } = 4096;
 
     /// <summary>How long no snapshot is taken from a leader after one found no room on the disk. Default 5 s.</summary>
-    public TimeSpan SnapshotRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan SnapshotDiskFullRetryDelay { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The size of one piece of a snapshot on the wire. Default 64 KiB, at most 1 MiB.</summary>
     public int SnapshotChunkBytes { get; init; } = 64 * 1024;

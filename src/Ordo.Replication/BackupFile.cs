@@ -11,7 +11,7 @@ public static class BackupFile
 {
     private const int HeaderBytes = 8 + 16;
     private const int ChecksumBytes = sizeof(uint);
-    private const int ChunkBytes = 1024 * 1024;
+    private const int ReadBufferBytes = 1024 * 1024;
 
     private static ReadOnlySpan<byte> Magic => "ORDOBAK1"u8;
 
@@ -23,7 +23,7 @@ public static class BackupFile
         Magic.CopyTo(header);
         clusterId.TryWriteBytes(header[Magic.Length..], bigEndian: true, out _);
         WriteChunk(header);
-        snapshot.Write(WriteChunk);
+        snapshot.VerifyAndWriteInChunks(WriteChunk);
         Span<byte> trailer = stackalloc byte[ChecksumBytes];
         BinaryPrimitives.WriteUInt32LittleEndian(trailer, checksum);
         sink(trailer);
@@ -39,20 +39,20 @@ public static class BackupFile
     /// <exception cref="InvalidDataException">It is none, or not whole.</exception>
     public static (Guid ClusterId, OrdoState State) Read(Stream file)
     {
-        var clusterId = Verify(file);
+        var clusterId = VerifyAndReadClusterId(file);
         var loader = new StateSnapshotLoader();
         file.Position = HeaderBytes;
         foreach (var chunk in ReadChunks(file, file.Length - HeaderBytes - ChecksumBytes))
         {
-            loader.AppendChunk(chunk.Span);
+            loader.LoadChunk(chunk.Span);
         }
 
-        return (clusterId, loader.Finish());
+        return (clusterId, loader.VerifyCompleteAndGetState());
     }
 
     /// <summary>Compares a backup with its checksum, and gives the id of its cluster.</summary>
     /// <exception cref="InvalidDataException">It is none, or not whole.</exception>
-    public static Guid Verify(Stream file)
+    public static Guid VerifyAndReadClusterId(Stream file)
     {
         Span<byte> header = stackalloc byte[HeaderBytes];
         file.Position = 0;
@@ -77,8 +77,8 @@ public static class BackupFile
 
     private static IEnumerable<ReadOnlyMemory<byte>> ReadChunks(Stream file, long length)
     {
-        var buffer = new byte[ChunkBytes];
-        while (length > 0 && file.Read(buffer, 0, (int)Math.Min(ChunkBytes, length)) is > 0 and var count)
+        var buffer = new byte[ReadBufferBytes];
+        while (length > 0 && file.Read(buffer, 0, (int)Math.Min(ReadBufferBytes, length)) is > 0 and var count)
         {
             length -= count;
             yield return buffer.AsMemory(0, count);

@@ -32,26 +32,26 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
 /// <summary>What two members tell each other first on every connection.</summary>
 /// <param name="To">Nobody, when it is asked who is there.</param>
 /// <param name="MaxFeatureLevel">The highest feature level that the greeting member knows (PROMISES 22).</param>
-/// <param name="LastSeenIncarnation">
+/// <param name="LastSeenReceiverIncarnation">
 /// The greeted member's newest start and flushed record, as far as known; null until the log is read.
 /// </param>
 /// <param name="PeerAddress">Where the greeting member says that others reach it.</param>
 /// <param name="ApiAddress">Where clients do.</param>
-/// <param name="IsSecure">Whether it speaks TLS to members that do.</param>
+/// <param name="SenderSupportsTls">Whether it speaks TLS to members that do.</param>
 /// <param name="ServerVersion">The version of the program that it runs.</param>
-/// <param name="IsCorrupt">Whether its directory has lost something, so that it asks to go on with a new one.</param>
+/// <param name="IsSenderDirectoryCorrupt">Whether its directory has lost something, so that it asks to go on with a new one.</param>
 public sealed record Handshake(
     MemberId From,
     MemberId To,
     Guid DirectoryId,
-    ClusterConfiguration? Configuration,
-    IncarnationRecord? LastSeenIncarnation = null,
-    bool IsRolledBack = false,
+    ClusterConfiguration? SenderConfiguration,
+    IncarnationRecord? LastSeenReceiverIncarnation = null,
+    bool IsSenderRolledBack = false,
     int MaxFeatureLevel = FeatureLevel.MaxSupported,
     string PeerAddress = "",
     string ApiAddress = "",
-    bool IsSecure = false,
-    bool IsCorrupt = false,
+    bool SenderSupportsTls = false,
+    bool IsSenderDirectoryCorrupt = false,
     string ServerVersion = ""
 )
 {
@@ -77,10 +77,10 @@ public sealed record Handshake(
     public bool MayBootstrap { get; init; }
 
     /// <summary>Whether the receiver dialed the sender. The receiver sets this; it is never sent.</summary>
-    public bool IsResponse { get; init; }
+    public bool IsReplyToOutboundDial { get; init; }
 
     /// <summary>Whether the handshake arrived over mutual TLS. The receiver sets this; it is never sent.</summary>
-    public bool IsAuthenticated { get; init; }
+    public bool ArrivedOverMutualTls { get; init; }
 }
 
 /// <summary>
@@ -144,8 +144,8 @@ public sealed class BootstrapMachine
     private const int MaxStoredIncarnations = 1000;
 
     private readonly IReadOnlyList<MemberId> _configuredMemberIds;
-    private readonly bool _isSecure;
-    private readonly BootstrapPolicy _policy;
+    private readonly bool _requiresTls;
+    private readonly BootstrapPolicy _bootstrapPolicy;
     private readonly Guid _clusterNameHash;
     private readonly DuplicateClusterDetector _duplicateDetector;
     private bool _isDiscoveringCluster;
@@ -156,7 +156,7 @@ public sealed class BootstrapMachine
     /// <param name="members">Those of the configuration.</param>
     /// <param name="isSecure">Whether a cluster that it forms speaks TLS only.</param>
     /// <param name="name">The name of a cluster that a quorum of its members may bootstrap, or an empty string.</param>
-    /// <param name="waitForDiscovery">Whether an empty directory waits for <see cref="EndDiscovery"/>.</param>
+    /// <param name="waitForDiscovery">Whether an empty directory waits for <see cref="EndDiscoveryAndTryBootstrap"/>.</param>
     public BootstrapMachine(
         IReadOnlyList<MemberId> members,
         DirectoryIdentity identity,
@@ -168,8 +168,8 @@ public sealed class BootstrapMachine
     )
     {
         _configuredMemberIds = members;
-        _isSecure = isSecure;
-        _policy = new BootstrapPolicy(members, identity, newClusterId, name, isSecure);
+        _requiresTls = isSecure;
+        _bootstrapPolicy = new BootstrapPolicy(members, identity, newClusterId, name, isSecure);
         _clusterNameHash = name.Length > 0 ? CreateNameBasedId(name) : Guid.Empty;
         _duplicateDetector = new DuplicateClusterDetector(_clusterNameHash);
         _isDiscoveringCluster = waitForDiscovery;
@@ -203,10 +203,10 @@ public sealed class BootstrapMachine
     public bool IsDiscoveringCluster => _isDiscoveringCluster && Identity.Configuration is null;
 
     /// <summary>The configured members that are not known to be ready for a bootstrap.</summary>
-    public IEnumerable<MemberId> UnreadyMembers => _policy.UnreadyMembers;
+    public IEnumerable<MemberId> UnreadyMembers => _bootstrapPolicy.UnreadyMembers;
 
     /// <inheritdoc cref="BootstrapPolicy.IsWaitingForLeader"/>
-    public bool IsWaitingForLeader => _policy.IsWaitingForLeader;
+    public bool IsWaitingForLeader => _bootstrapPolicy.IsWaitingForLeader;
 
     /// <summary>The status of the member. The caller updates it before a handshake and before a start.</summary>
     public LocalHandshakeContext HandshakeContext { get; set; }
@@ -220,7 +220,7 @@ public sealed class BootstrapMachine
     /// <summary>Creates the handshake that the caller is about to send on an open connection to a peer.</summary>
     public Handshake CreateOutgoingHandshake(MemberId peer, IncarnationRecord? lastSeen = null)
     {
-        _policy.OnSendingHandshake(peer);
+        _bootstrapPolicy.OnSendingHandshake(peer);
         return new Handshake(
             Identity.MemberIdWithGeneration,
             peer,
@@ -228,7 +228,7 @@ public sealed class BootstrapMachine
             Identity.Configuration,
             lastSeen,
             Identity.IsRolledBack,
-            IsCorrupt: State == BootstrapState.Corrupt
+            IsSenderDirectoryCorrupt: State == BootstrapState.Corrupt
         )
         {
             ClusterOrigin = Identity.ClusterOrigin,
@@ -242,7 +242,7 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>Ends the discovery period, in which an empty directory listens for an existing cluster.</summary>
-    public void EndDiscovery()
+    public void EndDiscoveryAndTryBootstrap()
     {
         _isDiscoveringCluster = false;
         TryBootstrap();
@@ -251,7 +251,7 @@ public sealed class BootstrapMachine
     /// <inheritdoc cref="BootstrapPolicy.OnDialFailed"/>
     public void OnDialFailed(MemberId peer, bool isReachable)
     {
-        _policy.OnDialFailed(peer, isReachable);
+        _bootstrapPolicy.OnDialFailed(peer, isReachable);
         TryBootstrap();
     }
 
@@ -265,7 +265,7 @@ public sealed class BootstrapMachine
                 Identity.ClusterOrigin.CreatedAtUnixMs == 0
                     ? Identity.ClusterOrigin with
                     {
-                        CreatedAtUnixMs = HandshakeContext.UnixMs,
+                        CreatedAtUnixMs = HandshakeContext.NowUnixMs,
                     }
                     : Identity.ClusterOrigin,
         };
@@ -280,7 +280,7 @@ public sealed class BootstrapMachine
     /// <summary>
     /// Its log or its snapshot is damaged. False when no majority is left without it: people must decide.
     /// </summary>
-    public bool TryRequestReplacement()
+    public bool TryMarkCorruptForReplacement()
     {
         var voters = Identity.Configuration!.Membership.Voters;
         if (2 * voters.Count(voter => voter != Identity.MemberIdWithGeneration) <= voters.Count)
@@ -294,7 +294,7 @@ public sealed class BootstrapMachine
 
     /// <summary>For a cluster that is formed at once, as <c>ordo up</c> does for its own members.</summary>
     /// <param name="voterCount">How many of them vote, the first ones; null for all.</param>
-    public static IReadOnlyList<DirectoryIdentity> CreateDirectoryIdentities(
+    public static IReadOnlyList<DirectoryIdentity> CreateBootstrappedIdentities(
         Guid clusterId,
         IReadOnlyList<MemberId> members,
         Func<Guid> newDirectoryId,
@@ -310,7 +310,7 @@ public sealed class BootstrapMachine
                 ClusterConfiguration.CreateInitial(clusterId, directoryIds, voterCount)
             )
             {
-                ClusterOrigin = ClusterOrigin.Bootstrapped,
+                ClusterOrigin = ClusterOrigin.NewlyBootstrapped,
             }),
         ];
     }
@@ -338,11 +338,11 @@ public sealed class BootstrapMachine
                 directoryIds
             ) with
             {
-                IsSecure = isSecure,
+                RequiresPeerTls = isSecure,
             }
         )
         {
-            ClusterOrigin = ClusterOrigin.Bootstrapped,
+            ClusterOrigin = ClusterOrigin.NewlyBootstrapped,
         };
     }
 
@@ -400,7 +400,7 @@ public sealed class BootstrapMachine
             || handshake.From.Value == Identity.Member.Value
             || (
                 Identity.Configuration is null
-                && handshake.Configuration is null
+                && handshake.SenderConfiguration is null
                 && !_configuredMemberIds.Contains(handshake.From)
             )
         )
@@ -420,16 +420,19 @@ public sealed class BootstrapMachine
             return CreateNotBootstrappedRejection(Identity.Member);
         }
 
-        if (handshake.Configuration is { } peerConfiguration && peerConfiguration.ClusterId == configuration.ClusterId)
+        if (
+            handshake.SenderConfiguration is { } peerConfiguration
+            && peerConfiguration.ClusterId == configuration.ClusterId
+        )
         {
-            UpdateConfiguration(peerConfiguration);
+            ApplyNewerConfiguration(peerConfiguration);
         }
 
-        return ValidatePeer(Identity.Configuration, handshake) ?? ValidateLocalDirectory(handshake);
+        return ValidatePeer(Identity.Configuration, handshake) ?? CheckLocalStateAndDetectRollback(handshake);
     }
 
     /// <summary>A roster is ordered, and applied by some member: if it is newer, it is right.</summary>
-    public void UpdateConfiguration(ClusterConfiguration configuration)
+    public void ApplyNewerConfiguration(ClusterConfiguration configuration)
     {
         if (HasLeftCluster || configuration.Version <= Identity.Configuration!.Version)
         {
@@ -449,7 +452,7 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>A peer must remember nothing of this directory that is not in it.</summary>
-    private HandshakeRejection? ValidateLocalDirectory(Handshake handshake)
+    private HandshakeRejection? CheckLocalStateAndDetectRollback(Handshake handshake)
     {
         if (HasLeftCluster)
         {
@@ -464,7 +467,10 @@ public sealed class BootstrapMachine
             return CreateCorruptRejection(Identity.Member);
         }
 
-        if (State == BootstrapState.Bootstrapped && (FlushedRecordNumber == 0 || handshake.LastSeenIncarnation is null))
+        if (
+            State == BootstrapState.Bootstrapped
+            && (FlushedRecordNumber == 0 || handshake.LastSeenReceiverIncarnation is null)
+        )
         {
             return new HandshakeRejection(
                 $"Member {(FlushedRecordNumber == 0 ? Identity.Member : handshake.From)} still reads its log.",
@@ -472,7 +478,10 @@ public sealed class BootstrapMachine
             );
         }
 
-        if (State == BootstrapState.Bootstrapped && !ContainsLastSeenRecord(handshake.LastSeenIncarnation!.Value))
+        if (
+            State == BootstrapState.Bootstrapped
+            && !HasRecordLastSeenByPeer(handshake.LastSeenReceiverIncarnation!.Value)
+        )
         {
             Identity = Identity with { IsRolledBack = true };
             State = BootstrapState.RolledBack;
@@ -486,7 +495,7 @@ public sealed class BootstrapMachine
             : null; // Nothing is wrong with the peer.
     }
 
-    private bool ContainsLastSeenRecord(IncarnationRecord lastSeen)
+    private bool HasRecordLastSeenByPeer(IncarnationRecord lastSeen)
     {
         var incarnations = Identity.Incarnations;
         for (var index = incarnations.Count - 1; index >= 0; index--)
@@ -544,18 +553,21 @@ public sealed class BootstrapMachine
     /// <summary>Handles a handshake that reveals an existing cluster to which this directory does not belong.</summary>
     private void DetectOtherCluster(Handshake handshake)
     {
-        var requiresTls = _isSecure || Identity.Configuration is { IsSecure: true };
-        if (handshake.Configuration is not { } peerConfiguration || (requiresTls && !handshake.IsAuthenticated))
+        var requiresTls = _requiresTls || Identity.Configuration is { RequiresPeerTls: true };
+        if (
+            handshake.SenderConfiguration is not { } peerConfiguration
+            || (requiresTls && !handshake.ArrivedOverMutualTls)
+        )
         {
             return;
         }
 
         if (Identity.Configuration is not { } localConfiguration)
         {
-            if (_policy.IsFromExistingCluster(handshake))
+            if (_bootstrapPolicy.IsFromExistingCluster(handshake))
             {
                 var hasLostData = peerConfiguration[Identity.Member.Value] is { IsWaitingToJoin: false };
-                OnClusterDiscovered(
+                OnOtherClusterDiscovered(
                     peerConfiguration.ClusterId,
                     hasLostData ? BootstrapState.DataLost : BootstrapState.NotBootstrapped
                 );
@@ -572,9 +584,9 @@ public sealed class BootstrapMachine
 
         if (peerConfiguration.ClusterId != localConfiguration.ClusterId)
         {
-            if (_duplicateDetector.IsDuplicate(Identity, HandshakeContext, handshake))
+            if (_duplicateDetector.IsOwnClusterDuplicate(Identity, HandshakeContext, handshake))
             {
-                OnClusterDiscovered(peerConfiguration.ClusterId, BootstrapState.DuplicateCluster);
+                OnOtherClusterDiscovered(peerConfiguration.ClusterId, BootstrapState.DuplicateCluster);
             }
         }
         else if (
@@ -583,11 +595,11 @@ public sealed class BootstrapMachine
         )
         {
             // The existing cluster may list only some of the members, so they pass the stop on to the others.
-            OnClusterDiscovered(handshake.DiscoveredClusterId, BootstrapState.DuplicateCluster);
+            OnOtherClusterDiscovered(handshake.DiscoveredClusterId, BootstrapState.DuplicateCluster);
         }
     }
 
-    private void OnClusterDiscovered(Guid clusterId, BootstrapState state)
+    private void OnOtherClusterDiscovered(Guid clusterId, BootstrapState state)
     {
         State = state;
         if (clusterId != DiscoveredClusterId)
@@ -599,7 +611,7 @@ public sealed class BootstrapMachine
     private string? HandleBootstrapHandshake(Handshake handshake)
     {
         if (
-            handshake.Configuration is { } configuration
+            handshake.SenderConfiguration is { } configuration
             && configuration.FindByDirectoryId(Identity.DirectoryId) is not null
         )
         {
@@ -617,9 +629,9 @@ public sealed class BootstrapMachine
                 }
             );
         }
-        else if (!_policy.IsFromExistingCluster(handshake))
+        else if (!_bootstrapPolicy.IsFromExistingCluster(handshake))
         {
-            _policy.OnHandshake(handshake);
+            _bootstrapPolicy.OnHandshake(handshake);
             TryBootstrap();
         }
 
@@ -628,7 +640,10 @@ public sealed class BootstrapMachine
 
     private static HandshakeRejection? ValidatePeer(ClusterConfiguration configuration, Handshake handshake)
     {
-        if (handshake.Configuration is { } peerConfiguration && peerConfiguration.ClusterId != configuration.ClusterId)
+        if (
+            handshake.SenderConfiguration is { } peerConfiguration
+            && peerConfiguration.ClusterId != configuration.ClusterId
+        )
         {
             return new HandshakeRejection(
                 $"Member {handshake.From} belongs to cluster {peerConfiguration.ClusterId}, this member to {configuration.ClusterId}. "
@@ -638,7 +653,7 @@ public sealed class BootstrapMachine
 
         if (configuration[handshake.From.Value] is not { } entry)
         {
-            return handshake.Configuration is null
+            return handshake.SenderConfiguration is null
                 ? new HandshakeRejection(
                     $"Member {handshake.From} is no member of cluster {configuration.ClusterId}. To have it join, run 'ordo cluster add' with the address of its peer port."
                 )
@@ -659,7 +674,7 @@ public sealed class BootstrapMachine
 
         if (
             configuration.IsNamedCluster
-            && handshake.Configuration is null
+            && handshake.SenderConfiguration is null
             && handshake.DiscoveredClusterId == Guid.Empty
         )
         {
@@ -674,9 +689,9 @@ public sealed class BootstrapMachine
             );
         }
 
-        return handshake.IsRolledBack ? CreateRolledBackRejection(handshake.From)
-            : handshake.IsCorrupt ? CreateCorruptRejection(handshake.From)
-            : handshake.Configuration is null ? CreateNotBootstrappedRejection(handshake.From)
+        return handshake.IsSenderRolledBack ? CreateRolledBackRejection(handshake.From)
+            : handshake.IsSenderDirectoryCorrupt ? CreateCorruptRejection(handshake.From)
+            : handshake.SenderConfiguration is null ? CreateNotBootstrappedRejection(handshake.From)
             : entry.Id != handshake.From
                 ? new HandshakeRejection(
                     $"Member {handshake.From} greets as a program of before, and is to greet again.",
@@ -689,7 +704,7 @@ public sealed class BootstrapMachine
     {
         if (
             State == BootstrapState.Bootstrapping
-            && _policy.TryCompleteBootstrap(_isDiscoveringCluster) is { } identity
+            && _bootstrapPolicy.TryCompleteBootstrap(_isDiscoveringCluster) is { } identity
         )
         {
             AdoptIdentity(identity);

@@ -22,13 +22,13 @@ internal sealed class BootstrapPolicy
 
     private readonly IReadOnlyList<MemberId> _configuredMemberIds;
     private readonly DirectoryIdentity _emptyDirectoryIdentity;
-    private readonly Guid _newClusterId;
-    private readonly bool _isSecure;
+    private readonly Guid _proposedClusterId;
+    private readonly bool _requiresTls;
     private readonly Dictionary<MemberId, Handshake> _readyPeerHandshakes = [];
     private readonly HashSet<MemberId> _unreachablePeers = [];
 
     /// <summary>The peers to which this member has sent a handshake since its last dial to them failed.</summary>
-    private readonly HashSet<MemberId> _contactedPeers = [];
+    private readonly HashSet<MemberId> _peersContactedSinceDialFailure = [];
     private readonly DirectoryIdentity? _namedClusterDirectoryIdentity;
 
     /// <param name="members">The configured members, including this one.</param>
@@ -44,7 +44,7 @@ internal sealed class BootstrapPolicy
         bool isSecure
     )
     {
-        (_configuredMemberIds, _emptyDirectoryIdentity, _newClusterId, _isSecure) = (
+        (_configuredMemberIds, _emptyDirectoryIdentity, _proposedClusterId, _requiresTls) = (
             members,
             emptyIdentity,
             newClusterId,
@@ -85,7 +85,7 @@ internal sealed class BootstrapPolicy
     /// commands. A leader that was elected without this member has all of them.
     /// </remarks>
     public bool IsWaitingForLeader =>
-        _readyPeerHandshakes.Values.Any(peer => peer is { Configuration: not null, IsLogEmpty: false })
+        _readyPeerHandshakes.Values.Any(peer => peer is { SenderConfiguration: not null, IsLogEmpty: false })
         && !_readyPeerHandshakes.Values.Any(peer => peer.HasLeader);
 
     /// <summary>Whether the sender of a handshake belongs to an existing cluster that rules out a bootstrap.</summary>
@@ -96,7 +96,7 @@ internal sealed class BootstrapPolicy
     public bool IsFromExistingCluster(Handshake handshake)
     {
         if (
-            handshake.Configuration is not { } configuration
+            handshake.SenderConfiguration is not { } configuration
             || configuration.FindByDirectoryId(_emptyDirectoryIdentity.DirectoryId) is not null
         )
         {
@@ -114,7 +114,7 @@ internal sealed class BootstrapPolicy
 
         var remembersThisMember =
             handshake.To.Value == _emptyDirectoryIdentity.Member.Value
-            && handshake.LastSeenIncarnation is { Incarnation: > 0 };
+            && handshake.LastSeenReceiverIncarnation is { Incarnation: > 0 };
         return remembersThisMember
             || configuration.FindByDirectoryId(_namedClusterDirectoryIdentity.DirectoryId) is null;
     }
@@ -129,7 +129,7 @@ internal sealed class BootstrapPolicy
         if (_configuredMemberIds.Contains(peer.WithoutGeneration))
         {
             _unreachablePeers.Remove(peer.WithoutGeneration);
-            _contactedPeers.Add(peer.WithoutGeneration);
+            _peersContactedSinceDialFailure.Add(peer.WithoutGeneration);
         }
     }
 
@@ -141,9 +141,9 @@ internal sealed class BootstrapPolicy
         _readyPeerHandshakes.Remove(peer);
 
         // A peer that has not read its log yet cannot say whether it remembers this member.
-        var isUndecided = handshake.Configuration is null
+        var isUndecided = handshake.SenderConfiguration is null
             ? handshake.IsDiscoveringCluster
-            : handshake.LastSeenIncarnation is null;
+            : handshake.LastSeenReceiverIncarnation is null;
         if (isUndecided || handshake.DiscoveredClusterId != Guid.Empty)
         {
             return;
@@ -166,7 +166,7 @@ internal sealed class BootstrapPolicy
 
         // This attempt may have begun before the last handshake, when the peer was not running yet. Attempts do not
         // overlap, so the next one decides.
-        if (_contactedPeers.Remove(peer))
+        if (_peersContactedSinceDialFailure.Remove(peer))
         {
             return;
         }
@@ -205,11 +205,11 @@ internal sealed class BootstrapPolicy
         );
         return _emptyDirectoryIdentity with
         {
-            Configuration = ClusterConfiguration.CreateInitial(_newClusterId, directoryIds) with
+            Configuration = ClusterConfiguration.CreateInitial(_proposedClusterId, directoryIds) with
             {
-                IsSecure = _isSecure,
+                RequiresPeerTls = _requiresTls,
             },
-            ClusterOrigin = ClusterOrigin.Bootstrapped,
+            ClusterOrigin = ClusterOrigin.NewlyBootstrapped,
         };
     }
 
@@ -219,10 +219,10 @@ internal sealed class BootstrapPolicy
     private DirectoryIdentity? TryBootstrapNamedCluster(DirectoryIdentity namedIdentity, bool isDiscovering)
     {
         var existing = _readyPeerHandshakes
-            .Values.Where(peer => peer.Configuration is not null)
+            .Values.Where(peer => peer.SenderConfiguration is not null)
             .OrderByDescending(peer => peer.HasLeader)
             .ThenBy(peer => peer.ClusterOrigin.CreatedAtUnixMs)
-            .ThenByDescending(peer => peer.Configuration!.Version)
+            .ThenByDescending(peer => peer.SenderConfiguration!.Version)
             .FirstOrDefault();
         var hasQuorum = 2 * UnreadyMembers.Count() < _configuredMemberIds.Count;
         var mayStart = !isDiscovering && hasQuorum && UnreadyMembers.All(_unreachablePeers.Contains);
@@ -232,7 +232,7 @@ internal sealed class BootstrapPolicy
             return existing.HasLeader || (mayStart && !IsWaitingForLeader)
                 ? namedIdentity with
                 {
-                    Configuration = existing.Configuration,
+                    Configuration = existing.SenderConfiguration,
                     ClusterOrigin = existing.ClusterOrigin,
                 }
                 : null;

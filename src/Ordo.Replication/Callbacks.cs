@@ -31,7 +31,7 @@ public interface ICommandCallback
 }
 
 /// <summary>Who waits for a read. Exactly one of the two is called, from the member's loop.</summary>
-public interface IReadCallback
+public interface IStateReadCallback
 {
     /// <summary>Reads the state. It must be quick, change nothing and keep no reference to the state.</summary>
     void OnReadReady(OrdoState state);

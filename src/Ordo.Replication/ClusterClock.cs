@@ -18,28 +18,28 @@ internal sealed class ClusterClock
     private static readonly TimeSpan TimeReportTimeout = TimeSpan.FromMilliseconds(300);
     private const long CheckpointIntervalMs = 1000;
 
-    private readonly MemberId _self;
+    private readonly MemberId _selfId;
     private readonly bool _isNamedCluster;
     private readonly Dictionary<MemberId, ClusterTimeReport> _timeReportsByMember = [];
     private ClusterTimeCheckpoint _checkpoint;
-    private long _baseTimeMs;
+    private long _baseClusterTimeMs;
     private Instant _baseInstant;
     private Instant _leaderSince = Instant.DistantFuture;
-    private bool _wasConfirmedByLeader;
-    private bool _isSynchronizedWithLeader;
+    private bool _wasEverConfirmedByLeader;
+    private bool _isSyncedWithCurrentLeader;
     private bool _hasNewTimeReport;
 
     /// <summary>Starts with what the member noted in its last life; the default when it noted nothing.</summary>
     public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start, bool isNamedCluster = false)
     {
-        _self = self;
+        _selfId = self;
         _checkpoint = checkpoint;
         _isNamedCluster = isNamedCluster;
         _baseInstant = start.ClusterClockInstant;
-        _baseTimeMs =
+        _baseClusterTimeMs =
             checkpoint.ClusterTimeMs == 0
-                ? start.UnixMs
-                : checkpoint.ClusterTimeMs + Math.Max(0, start.UnixMs - checkpoint.UnixMs);
+                ? start.WallClockUnixMs
+                : checkpoint.ClusterTimeMs + Math.Max(0, start.WallClockUnixMs - checkpoint.WallClockUnixMs);
     }
 
     /// <summary>While this member leads: the age that a majority has reached; 0 until that is settled.</summary>
@@ -49,28 +49,28 @@ internal sealed class ClusterClock
     public void OnLeaderChanged()
     {
         QuorumTimeMs = 0;
-        _isSynchronizedWithLeader = false;
+        _isSyncedWithCurrentLeader = false;
         _leaderSince = Instant.DistantFuture;
         _timeReportsByMember.Clear();
     }
 
-    public ClusterTimeReport CreateReport(StepTime time, bool isLeader) =>
-        isLeader ? new ClusterTimeReport(QuorumTimeMs, _isSynchronizedWithLeader) : CreateLocalReport(time);
+    public ClusterTimeReport CreateTimeReportToSend(StepTime time, bool isLeader) =>
+        isLeader ? new ClusterTimeReport(QuorumTimeMs, _isSyncedWithCurrentLeader) : CreateLocalReport(time);
 
     /// <summary>
     /// Takes what another member tells; the first word of a leader that has settled the age is taken over.
     /// </summary>
-    public void HandleReport(MemberId from, ClusterTimeReport report, bool isFromLeader, StepTime time)
+    public void HandlePeerTimeReport(MemberId from, ClusterTimeReport report, bool isFromLeader, StepTime time)
     {
         _hasNewTimeReport = true;
-        if (report.IsConfirmedByLeader || !_isSynchronizedWithLeader)
+        if (report.IsConfirmedByLeader || !_isSyncedWithCurrentLeader)
         {
             _timeReportsByMember[from] = report;
         }
 
-        if (isFromLeader && !_isSynchronizedWithLeader && report.IsConfirmedByLeader)
+        if (isFromLeader && !_isSyncedWithCurrentLeader && report.IsConfirmedByLeader)
         {
-            Synchronize(report.ClusterTimeMs, time);
+            AdoptConfirmedClusterTime(report.ClusterTimeMs, time);
         }
     }
 
@@ -79,14 +79,14 @@ internal sealed class ClusterClock
     /// </summary>
     public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, StepTime time)
     {
-        if (_isSynchronizedWithLeader && !_hasNewTimeReport && voters.Count > 1)
+        if (_isSyncedWithCurrentLeader && !_hasNewTimeReport && voters.Count > 1)
         {
             return; // How far a majority is depends on what others say.
         }
 
         _hasNewTimeReport = false;
         _leaderSince = Instant.Min(_leaderSince, time.Now);
-        _timeReportsByMember[_self] = CreateLocalReport(time);
+        _timeReportsByMember[_selfId] = CreateLocalReport(time);
         var reports = new ClusterTimeReport[voters.Count];
         var times = new long[voters.Count];
         for (var index = 0; index < reports.Length; index++)
@@ -97,15 +97,15 @@ internal sealed class ClusterClock
 
         var quorumTimeMs = voters.ComputeQuorumIndex(times);
         var isWaiting = time.Now - _leaderSince < TimeReportTimeout;
-        if (_isNamedCluster && !_isSynchronizedWithLeader && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
+        if (_isNamedCluster && !_isSyncedWithCurrentLeader && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
         {
             // New members have no word. Without any age nothing is there that could end; else things live longer by the
             // time since.
-            (quorumTimeMs, isWaiting) = (appliedTimeMs == 0 ? EstimateTimeMs(time) : appliedTimeMs, false);
+            (quorumTimeMs, isWaiting) = (appliedTimeMs == 0 ? EstimateClusterTimeMs(time) : appliedTimeMs, false);
         }
 
         if (
-            !_isSynchronizedWithLeader
+            !_isSyncedWithCurrentLeader
             && quorumTimeMs > 0
             && (
                 !isWaiting
@@ -115,11 +115,11 @@ internal sealed class ClusterClock
         )
         {
             quorumTimeMs = Math.Max(quorumTimeMs, appliedTimeMs);
-            Synchronize(quorumTimeMs, time);
+            AdoptConfirmedClusterTime(quorumTimeMs, time);
             _timeReportsByMember.Clear(); // From now on only words count that rest on a leader's.
         }
 
-        QuorumTimeMs = _isSynchronizedWithLeader ? Math.Max(QuorumTimeMs, quorumTimeMs) : 0;
+        QuorumTimeMs = _isSyncedWithCurrentLeader ? Math.Max(QuorumTimeMs, quorumTimeMs) : 0;
     }
 
     /// <summary>
@@ -127,10 +127,10 @@ internal sealed class ClusterClock
     /// </summary>
     public ClusterTimeCheckpoint UpdateCheckpoint(StepTime time)
     {
-        var clusterTimeMs = EstimateTimeMs(time);
-        if (_wasConfirmedByLeader && clusterTimeMs - _checkpoint.ClusterTimeMs is < 0 or >= CheckpointIntervalMs)
+        var clusterTimeMs = EstimateClusterTimeMs(time);
+        if (_wasEverConfirmedByLeader && clusterTimeMs - _checkpoint.ClusterTimeMs is < 0 or >= CheckpointIntervalMs)
         {
-            _checkpoint = new ClusterTimeCheckpoint(clusterTimeMs, time.UnixMs);
+            _checkpoint = new ClusterTimeCheckpoint(clusterTimeMs, time.WallClockUnixMs);
         }
 
         return _checkpoint;
@@ -138,15 +138,17 @@ internal sealed class ClusterClock
 
     private ClusterTimeReport CreateLocalReport(StepTime time) =>
         new(
-            _isNamedCluster && !_wasConfirmedByLeader && _checkpoint.ClusterTimeMs == 0 ? 0 : EstimateTimeMs(time),
-            _wasConfirmedByLeader
+            _isNamedCluster && !_wasEverConfirmedByLeader && _checkpoint.ClusterTimeMs == 0
+                ? 0
+                : EstimateClusterTimeMs(time),
+            _wasEverConfirmedByLeader
         );
 
-    private long EstimateTimeMs(StepTime time) =>
-        _baseTimeMs + (long)(time.ClusterClockInstant - _baseInstant).TotalMilliseconds;
+    private long EstimateClusterTimeMs(StepTime time) =>
+        _baseClusterTimeMs + (long)(time.ClusterClockInstant - _baseInstant).TotalMilliseconds;
 
-    private void Synchronize(long clusterTimeMs, StepTime time) =>
-        (_baseTimeMs, _baseInstant, _isSynchronizedWithLeader, _wasConfirmedByLeader) = (
+    private void AdoptConfirmedClusterTime(long clusterTimeMs, StepTime time) =>
+        (_baseClusterTimeMs, _baseInstant, _isSyncedWithCurrentLeader, _wasEverConfirmedByLeader) = (
             clusterTimeMs,
             time.ClusterClockInstant,
             true,
@@ -160,4 +162,4 @@ internal sealed class ClusterClock
 public readonly record struct ClusterTimeReport(long ClusterTimeMs, bool IsConfirmedByLeader);
 
 /// <summary>The cluster's age, and what this member's wall clock showed at that moment.</summary>
-public readonly record struct ClusterTimeCheckpoint(long ClusterTimeMs, long UnixMs);
+public readonly record struct ClusterTimeCheckpoint(long ClusterTimeMs, long WallClockUnixMs);

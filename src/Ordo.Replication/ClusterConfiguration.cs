@@ -26,13 +26,13 @@ public sealed record MemberEntry(
 }
 
 /// <summary>Who belongs to a formed cluster: its id, and a seat for each member, by number.</summary>
-/// <param name="IsSecure">Whether members speak TLS to each other, and nothing else.</param>
+/// <param name="RequiresPeerTls">Whether members speak TLS to each other, and nothing else.</param>
 /// <param name="Version">Counts the changes since it was formed; the newest roster is right.</param>
 public sealed record ClusterConfiguration(
     Guid ClusterId,
     IReadOnlyList<MemberEntry> Members,
     long Version = 0,
-    bool IsSecure = false
+    bool RequiresPeerTls = false
 )
 {
     internal const int NameBasedUuidVersion = 8; // The version of such an id (RFC 9562, §5.8).
@@ -111,7 +111,7 @@ public sealed record ClusterConfiguration(
         other is not null
         && ClusterId == other.ClusterId
         && Version == other.Version
-        && IsSecure == other.IsSecure
+        && RequiresPeerTls == other.RequiresPeerTls
         && Members.SequenceEqual(other.Members);
 
     public override int GetHashCode() => HashCode.Combine(ClusterId, Version);

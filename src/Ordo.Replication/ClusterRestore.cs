@@ -21,7 +21,7 @@ public static class ClusterRestore
     /// </param>
     /// <param name="newGuid">Creates the IDs of the cluster and the directory. Null for random IDs.</param>
     /// <exception cref="MemberInvariantException">A sequence cannot go on there.</exception>
-    public static ClusterConfiguration InitializeState(
+    public static ClusterConfiguration ResetStateAndCreateConfiguration(
         OrdoState state,
         MemberId firstMember,
         IEnumerable<int> otherMembers,
@@ -36,7 +36,7 @@ public static class ClusterRestore
         var configuration = externalClusterName is null
             ? CreateInitialConfiguration(firstMember, otherMembers, newGuid) with
             {
-                IsSecure = isSecure,
+                RequiresPeerTls = isSecure,
             }
             : BootstrapMachine
                 .CreateExternalBackendDirectoryIdentity(
@@ -55,7 +55,7 @@ public static class ClusterRestore
             ClusterConfigurationCodec.WriteLogEntry(members, configuration); // Otherwise it is the list that each of them has.
         }
 
-        state.ResetForRestore(members.WrittenSpan, now.ToUnixTimeMilliseconds());
+        state.PrepareForRestoredCluster(members.WrittenSpan, now.ToUnixTimeMilliseconds());
         foreach (var release in releases)
         {
             var status = state.ReleaseRestoreFence(release);
@@ -68,7 +68,7 @@ public static class ClusterRestore
         return configuration;
     }
 
-    /// <summary>Adds, changes or removes users in the state of a backup. Call it before <see cref="InitializeState"/>.</summary>
+    /// <summary>Adds, changes or removes users in the state of a backup. Call it before <see cref="ResetStateAndCreateConfiguration"/>.</summary>
     /// <param name="state">The state of the backup.</param>
     /// <param name="changes">The changes, which are applied in order and under the usual rules.</param>
     /// <param name="now">The time of the revocations. Certificates from before it stay invalid.</param>
@@ -100,8 +100,8 @@ public static class ClusterRestore
     /// <summary>Writes the snapshot and the empty log of the first member to an empty directory.</summary>
     /// <param name="disk">The directory.</param>
     /// <param name="firstMember">The first member.</param>
-    /// <param name="configuration">The result of <see cref="InitializeState"/>.</param>
-    /// <param name="state">The state that was passed to <see cref="InitializeState"/>.</param>
+    /// <param name="configuration">The result of <see cref="ResetStateAndCreateConfiguration"/>.</param>
+    /// <param name="state">The state that was passed to <see cref="ResetStateAndCreateConfiguration"/>.</param>
     /// <param name="options">The options of the log.</param>
     /// <param name="random">Random bits for the member's first incarnation.</param>
     /// <param name="predecessorId">The ID of the cluster that the state comes from, or an empty ID.</param>
@@ -121,7 +121,7 @@ public static class ClusterRestore
         SnapshotStore
             .Open(disk, identity)
             .Save(index: 1, term: configuration.HasExternalBackend ? ExternalBackendInitialTerm : 1, writer =>
-                state.CreateSnapshot().Write(writer.Write)
+                state.CreateSnapshot().VerifyAndWriteInChunks(writer.Write)
             );
         MemberStorage.Open(disk, identity, options, random).Dispose(); // Creates the log.
         return CreateDirectoryIdentity(firstMember, configuration, state, predecessorId);
@@ -143,7 +143,7 @@ public static class ClusterRestore
         };
     }
 
-    /// <summary>Applies a command outside any log. <see cref="InitializeState"/> later forgets the origin that it uses.</summary>
+    /// <summary>Applies a command outside any log. <see cref="ResetStateAndCreateConfiguration"/> later forgets the origin that it uses.</summary>
     private static CommandStatus ApplyCommand(OrdoState state, Command command, DateTimeOffset now)
     {
         var member = new MemberId(1);
@@ -164,24 +164,24 @@ public static class ClusterRestore
         status switch
         {
             CommandStatus.NotFound =>
-                $"The backup has no sequence '{release.Name}'. Restore without it, create it with the "
+                $"The backup has no sequence '{release.SequenceName}'. Restore without it, create it with the "
                     + "settings that it had, and then state its last number with 'ordo seq release'.",
             CommandStatus.FencedAfterRestore =>
-                $"'{release.Name}' was already fenced in the backup, so it may have issued numbers that the backup does not know. "
-                    + $"State its last number with --above {release.Name}=NUMBER, or use --never-used {release.Name} if it never issued any.",
+                $"'{release.SequenceName}' was already fenced in the backup, so it may have issued numbers that the backup does not know. "
+                    + $"State its last number with --above {release.SequenceName}=NUMBER, or use --never-used {release.SequenceName} if it never issued any.",
             CommandStatus.ConfigurationMismatch =>
-                $"The backup shows that '{release.Name}' has issued numbers. State the last one with --above {release.Name}=NUMBER.",
+                $"The backup shows that '{release.SequenceName}' has issued numbers. State the last one with --above {release.SequenceName}=NUMBER.",
             CommandStatus.RegisterNotFound =>
-                $"'{release.Name}' has no format in the backup. State its last ID instead.",
+                $"'{release.SequenceName}' has no format in the backup. State its last ID instead.",
             CommandStatus.NumberNotFound =>
-                $"A number does not match the format that '{release.Name}' has in the backup. State the last number as it is printed. "
+                $"A number does not match the format that '{release.SequenceName}' has in the backup. State the last number as it is printed. "
                     + "If the format changed after the backup, restore without this number, set the format again, and then run 'ordo seq release'.",
             CommandStatus.RegisterQuotaExceeded =>
-                $"The register of '{release.Name}' has no capacity for the missing numbers. Check the number. If it is correct, restore without it, archive the register, and then run 'ordo seq release'.",
+                $"The register of '{release.SequenceName}' has no capacity for the missing numbers. Check the number. If it is correct, restore without it, archive the register, and then run 'ordo seq release'.",
             CommandStatus.SequenceQuotaExceeded =>
-                $"There is no capacity for the sequence '{release.Name}'. Restore without it, and remove another sequence first.",
+                $"There is no capacity for the sequence '{release.SequenceName}'. Restore without it, and remove another sequence first.",
             _ =>
-                $"{(release.Name.Length == 0 ? "A sequence" : $"'{release.Name}'")} would exceed {long.MaxValue}. Use a smaller number.",
+                $"{(release.SequenceName.Length == 0 ? "A sequence" : $"'{release.SequenceName}'")} would exceed {long.MaxValue}. Use a smaller number.",
         };
 
     private static ClusterConfiguration CreateInitialConfiguration(

@@ -14,16 +14,16 @@ public readonly record struct ClusterOrigin(
 )
 {
     /// <summary>A bootstrapped cluster before its first start.</summary>
-    public static ClusterOrigin Bootstrapped => new(CreatedAtUnixMs: 0, WasCreatedByBootstrap: true);
+    public static ClusterOrigin NewlyBootstrapped => new(CreatedAtUnixMs: 0, WasCreatedByBootstrap: true);
 }
 
 /// <summary>What a running member contributes to the decisions that follow from a handshake.</summary>
-/// <param name="UnixMs">The wall-clock time in Unix milliseconds.</param>
+/// <param name="NowUnixMs">The wall-clock time in Unix milliseconds.</param>
 /// <param name="HasLeader">Whether the member knows a leader, which implies that its cluster has a quorum.</param>
 /// <param name="Metadata">What the member remembers of its peers, or null until it has read its log.</param>
 /// <param name="IsLogEmpty">Whether the member has read its log and no leader has ever added an entry to it.</param>
 public readonly record struct LocalHandshakeContext(
-    long UnixMs,
+    long NowUnixMs,
     bool HasLeader = false,
     MemberMetadata? Metadata = null,
     bool IsLogEmpty = false
@@ -49,18 +49,18 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
     /// </summary>
     private static readonly TimeSpan MaxDuplicateClusterAge = TimeSpan.FromHours(24);
 
-    private readonly Dictionary<Guid, HashSet<int>> _foreignMembersByCluster = [];
+    private readonly Dictionary<Guid, HashSet<int>> _foreignMemberNumbersByCluster = [];
 
     /// <summary>Returns whether a handshake shows that this member's cluster must stop.</summary>
     /// <param name="identity">The identity of this member, which belongs to a cluster.</param>
     /// <param name="status">The current status of this member.</param>
     /// <param name="handshake">A handshake from a member of another cluster.</param>
-    public bool IsDuplicate(DirectoryIdentity identity, LocalHandshakeContext status, Handshake handshake)
+    public bool IsOwnClusterDuplicate(DirectoryIdentity identity, LocalHandshakeContext status, Handshake handshake)
     {
         // A member dials only the addresses that its cluster lists, but it responds to anyone. A response may thus come
         // from an unrelated cluster behind a reused IP address or a mistyped port.
         var hasSameName = nameHash != Guid.Empty && handshake.ClusterNameHash == nameHash;
-        if (handshake.IsResponse && !hasSameName)
+        if (handshake.IsReplyToOutboundDial && !hasSameName)
         {
             return false;
         }
@@ -72,7 +72,7 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             return false;
         }
 
-        var clusterAgeMs = status.UnixMs - identity.ClusterOrigin.CreatedAtUnixMs;
+        var clusterAgeMs = status.NowUnixMs - identity.ClusterOrigin.CreatedAtUnixMs;
         var isRecent =
             identity.ClusterOrigin.WasCreatedByBootstrap && clusterAgeMs < MaxDuplicateClusterAge.TotalMilliseconds;
         var isPeerOlder =
@@ -104,26 +104,26 @@ internal sealed class DuplicateClusterDetector(Guid nameHash)
             // The peer may have created a named cluster that never had a quorum, and so issued nothing. If it had one,
             // that quorum overlaps ours: the peer remembers one of our members, which then stops the others.
             var mayHaveServed =
-                handshake.Configuration is not { IsNamedCluster: true, Version: 0 }
-                || handshake.LastSeenIncarnation is { Incarnation: > 0 };
+                handshake.SenderConfiguration is not { IsNamedCluster: true, Version: 0 }
+                || handshake.LastSeenReceiverIncarnation is { Incarnation: > 0 };
             return isUnseen && mayHaveServed;
         }
 
-        return 2 * RecordForeignMember(handshake) > configuration.Membership.Voters.Count;
+        return 2 * RecordAndCountForeignMembers(handshake) > configuration.Membership.Voters.Count;
     }
 
     /// <summary>Records the sender, and returns how many members of its cluster have been recorded.</summary>
-    private int RecordForeignMember(Handshake handshake)
+    private int RecordAndCountForeignMembers(Handshake handshake)
     {
-        var clusterId = handshake.Configuration!.ClusterId;
-        if (!_foreignMembersByCluster.TryGetValue(clusterId, out var foreignMembers))
+        var clusterId = handshake.SenderConfiguration!.ClusterId;
+        if (!_foreignMemberNumbersByCluster.TryGetValue(clusterId, out var foreignMembers))
         {
-            if (_foreignMembersByCluster.Count == MaxTrackedClusters)
+            if (_foreignMemberNumbersByCluster.Count == MaxTrackedClusters)
             {
-                _foreignMembersByCluster.Clear(); // Running members dial again, and are then counted again.
+                _foreignMemberNumbersByCluster.Clear(); // Running members dial again, and are then counted again.
             }
 
-            _foreignMembersByCluster[clusterId] = foreignMembers = [];
+            _foreignMemberNumbersByCluster[clusterId] = foreignMembers = [];
         }
 
         foreignMembers.Add(handshake.From.Value);

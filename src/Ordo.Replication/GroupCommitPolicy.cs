@@ -13,14 +13,14 @@ namespace Ordo.Replication;
 internal sealed class GroupCommitPolicy
 {
     private const int MinCallersToBatch = 8; // With fewer a flush is cheap for each of them, and the next caller's latency counts.
-    public static readonly TimeSpan MaxDelay = TimeSpan.FromMilliseconds(4); // Flights over longer distances fill the log without waiting.
-    private static readonly TimeSpan MinBackoff = TimeSpan.FromMilliseconds(8); // To count callers near by: several of their rounds.
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(1);
-    private const int FullBatchesToReduceBackoff = 16; // So many in a row show that it is the same callers who come round.
+    public static readonly TimeSpan MaxBatchDelay = TimeSpan.FromMilliseconds(4); // Flights over longer distances fill the log without waiting.
+    private static readonly TimeSpan MinBatchingPause = TimeSpan.FromMilliseconds(8); // To count callers near by: several of their rounds.
+    private static readonly TimeSpan MaxBatchingPause = TimeSpan.FromSeconds(1);
+    private const int FullBatchesToShortenPause = 16; // So many in a row show that it is the same callers who come round.
 
-    private TimeSpan _backoff = MinBackoff;
-    private Instant _backoffUntil = Instant.DistantFuture;
-    private bool _isBackingOff;
+    private TimeSpan _nextBatchingPauseDuration = MinBatchingPause;
+    private Instant _batchingPausedUntil = Instant.DistantFuture;
+    private bool _isBatchingPaused;
     private long _peakConcurrentCommands;
     private long _estimatedCallerCount;
     private long _targetBatchSize;
@@ -29,10 +29,10 @@ internal sealed class GroupCommitPolicy
     private bool _isBatchInFlight;
     private Instant _batchSentAt;
     private Instant _batchCommittedAt = Instant.DistantPast;
-    private TimeSpan _commitLatency = MaxDelay;
+    private TimeSpan _commitLatency = MaxBatchDelay;
 
     /// <summary>Starts with looking how many callers there are.</summary>
-    public GroupCommitPolicy(Instant now) => StartBackoff(now, MinBackoff);
+    public GroupCommitPolicy(Instant now) => PauseBatching(now, MinBatchingPause);
 
     /// <summary>
     /// When to ask again although nothing has happened; <see cref="Instant.DistantFuture"/> while nobody is held.
@@ -40,23 +40,23 @@ internal sealed class GroupCommitPolicy
     public Instant BatchDeadline { get; private set; } = Instant.DistantFuture;
 
     /// <summary>Whether the commands that wait go on waiting. When not, they all go to the log in this turn.</summary>
-    public bool ShouldWait(Instant now, long inFlight, long waiting)
+    public bool ShouldHoldBatch(Instant now, long inFlight, long waiting)
     {
         TrackCommitLatency(now, inFlight);
         TrackConcurrency(now, inFlight + waiting);
-        if (waiting == 0 || _isBackingOff)
+        if (waiting == 0 || _isBatchingPaused)
         {
-            return waiting > 0 && ReleaseBatch(now, inFlight);
+            return waiting > 0 && MarkBatchReleased(now, inFlight);
         }
 
         if (inFlight == 0 && waiting * 8 >= _targetBatchSize * 7)
         {
             OnBatchFilled(isFull: _peakConcurrentCommands <= _targetBatchSize);
-            return ReleaseBatch(now, inFlight);
+            return MarkBatchReleased(now, inFlight);
         }
 
         _waitingSince = Instant.Min(_waitingSince, now);
-        BatchDeadline = _waitingSince + MaxDelay;
+        BatchDeadline = _waitingSince + MaxBatchDelay;
         if (inFlight == 0)
         {
             BatchDeadline = Instant.Min(
@@ -71,9 +71,10 @@ internal sealed class GroupCommitPolicy
         }
 
         _consecutiveFullBatches = 0;
-        StartBackoff(now, _backoff);
-        _backoff = 2 * _backoff < MaxBackoff ? 2 * _backoff : MaxBackoff;
-        return ReleaseBatch(now, inFlight);
+        PauseBatching(now, _nextBatchingPauseDuration);
+        _nextBatchingPauseDuration =
+            2 * _nextBatchingPauseDuration < MaxBatchingPause ? 2 * _nextBatchingPauseDuration : MaxBatchingPause;
+        return MarkBatchReleased(now, inFlight);
     }
 
     /// <summary>A group came back; the next one may be as large as this one became.</summary>
@@ -81,10 +82,11 @@ internal sealed class GroupCommitPolicy
     {
         (_targetBatchSize, _peakConcurrentCommands) = (_peakConcurrentCommands, 0);
         _consecutiveFullBatches = isFull ? _consecutiveFullBatches + 1 : 0;
-        if (_consecutiveFullBatches == FullBatchesToReduceBackoff)
+        if (_consecutiveFullBatches == FullBatchesToShortenPause)
         {
             _consecutiveFullBatches = 0;
-            _backoff = _backoff / 2 > MinBackoff ? _backoff / 2 : MinBackoff;
+            _nextBatchingPauseDuration =
+                _nextBatchingPauseDuration / 2 > MinBatchingPause ? _nextBatchingPauseDuration / 2 : MinBatchingPause;
         }
     }
 
@@ -105,19 +107,21 @@ internal sealed class GroupCommitPolicy
     private void TrackConcurrency(Instant now, long commands)
     {
         _peakConcurrentCommands =
-            _isBackingOff && now < _backoffUntil + -MinBackoff ? commands : Math.Max(_peakConcurrentCommands, commands);
-        if (!_isBackingOff || now < _backoffUntil)
+            _isBatchingPaused && now < _batchingPausedUntil + -MinBatchingPause
+                ? commands
+                : Math.Max(_peakConcurrentCommands, commands);
+        if (!_isBatchingPaused || now < _batchingPausedUntil)
         {
             return;
         }
 
         if (_peakConcurrentCommands < MinCallersToBatch)
         {
-            StartBackoff(now, MinBackoff);
+            PauseBatching(now, MinBatchingPause);
             return;
         }
 
-        (_isBackingOff, _estimatedCallerCount, _targetBatchSize, _peakConcurrentCommands) = (
+        (_isBatchingPaused, _estimatedCallerCount, _targetBatchSize, _peakConcurrentCommands) = (
             false,
             _peakConcurrentCommands,
             _peakConcurrentCommands,
@@ -125,10 +129,10 @@ internal sealed class GroupCommitPolicy
         );
     }
 
-    private void StartBackoff(Instant now, TimeSpan duration) =>
-        (_isBackingOff, _backoffUntil, _peakConcurrentCommands) = (true, now + duration, 0);
+    private void PauseBatching(Instant now, TimeSpan duration) =>
+        (_isBatchingPaused, _batchingPausedUntil, _peakConcurrentCommands) = (true, now + duration, 0);
 
-    private bool ReleaseBatch(Instant now, long inFlight)
+    private bool MarkBatchReleased(Instant now, long inFlight)
     {
         _isBatchInFlight = true;
         _batchSentAt = inFlight == 0 ? now : Instant.DistantPast;

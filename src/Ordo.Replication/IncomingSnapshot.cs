@@ -17,16 +17,16 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer) : IDisposable
     public long NextOffset => writer.Length;
 
     /// <summary>The state, with the last part: then it is durable.</summary>
-    public OrdoState? WritePart(SnapshotPart part)
+    public OrdoState? WritePartAndCommitIfLast(SnapshotPart part)
     {
         writer.Write(part.Bytes.Span);
-        _loader.AppendChunk(part.Bytes.Span);
+        _loader.LoadChunk(part.Bytes.Span);
         if (!part.IsLast)
         {
             return null;
         }
 
-        var state = _loader.Finish(); // One that cannot be read never becomes the newest snapshot.
+        var state = _loader.VerifyCompleteAndGetState(); // One that cannot be read never becomes the newest snapshot.
         writer.Commit();
         return state;
     }

@@ -7,7 +7,7 @@ namespace Ordo.Replication;
 /// <summary>
 /// The monotonic instant of a turn, and the wall clock, which tells how long a member did not run (PROMISES 4).
 /// </summary>
-public readonly record struct StepTime(Instant Now, long UnixMs)
+public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
 {
     /// <summary>The instant by which the cluster gets older: the same, but where a test moves it by hand.</summary>
     public Instant ClusterClockInstant { get; init; } = Now;
@@ -16,12 +16,12 @@ public readonly record struct StepTime(Instant Now, long UnixMs)
 /// <summary>What a member shows of itself: a copy, taken after a turn.</summary>
 public sealed record LocalMemberInfo
 {
-    public required MemberId Self { get; init; }
+    public required MemberId SelfId { get; init; }
     public required Term Term { get; init; }
     public required ConsensusRole Role { get; init; }
-    public required MemberId Leader { get; init; }
+    public required MemberId LeaderId { get; init; }
 
-    public required LogIndex LastIndex { get; init; }
+    public required LogIndex LastLogIndex { get; init; }
     public required LogIndex FlushedIndex { get; init; }
     public required LogIndex CommitIndex { get; init; }
     public required LogIndex AppliedIndex { get; init; }
@@ -37,7 +37,7 @@ public sealed record LocalMemberInfo
     public required int TopicCount { get; init; }
     public required long TopicBytes { get; init; }
 
-    public required bool HasFreeSpace { get; init; }
+    public required bool HasFreeDiskSpace { get; init; }
 
     /// <summary>How many ids this member's state has given since the member started.</summary>
     public required long IssuedIdCount { get; init; }

@@ -34,7 +34,7 @@ public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, Mem
         writer.WriteVarUInt64(Incarnation);
         writer.WriteVarInt64(PersistBatch.PrevLogIndex.Value);
         writer.WriteVarInt64(PersistBatch.PrevLogTerm.Value);
-        EntryCodec.Write(writer, PersistBatch.Entries.Span);
+        RaftEntryCodec.Write(writer, PersistBatch.Entries.Span);
         Metadata.Write(writer);
         writer.WriteVarInt64(PersistBatch.CommitIndex.Value);
         if (PersistBatch.VotedFor.Generation > 0)
@@ -47,17 +47,17 @@ public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, Mem
     public static LogRecord? TryRead(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes.Span);
-        var term = EntryCodec.ReadTerm(ref reader);
+        var term = RaftEntryCodec.ReadTerm(ref reader);
         var vote = new MemberId(reader.ReadByte());
         var incarnation = reader.ReadVarUInt64();
-        var prevLogIndex = EntryCodec.ReadLogIndex(ref reader);
-        var prevLogTerm = EntryCodec.ReadTerm(ref reader);
-        var entries = EntryCodec.Read(ref reader, bytes, prevLogIndex);
+        var prevLogIndex = RaftEntryCodec.ReadLogIndex(ref reader);
+        var prevLogTerm = RaftEntryCodec.ReadTerm(ref reader);
+        var entries = RaftEntryCodec.Read(ref reader, bytes, prevLogIndex);
         var metadata = reader.IsFullyConsumed ? MemberMetadata.Empty : MemberMetadata.Read(ref reader); // Records of earlier versions end here.
-        var commitIndex = reader.IsFullyConsumed ? default : EntryCodec.ReadLogIndex(ref reader);
+        var commitIndex = reader.IsFullyConsumed ? default : RaftEntryCodec.ReadLogIndex(ref reader);
         vote = reader.IsFullyConsumed
             ? vote
-            : new MemberId(vote.Value, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration));
+            : new MemberId(vote.Value, reader.ReadBoundedVarInt32(IncarnationRecord.MaxGeneration));
         return reader.IsFullyConsumed
             ? new LogRecord(
                 new PersistBatch(PersistId: 0, term, vote, prevLogIndex, prevLogTerm, entries, commitIndex),

@@ -23,7 +23,7 @@ internal sealed class LogReplay
         : index == _baseIndex ? _baseTerm
         : _entries[(int)(index - _baseIndex) - 1].Term;
 
-    public void AddRecord(LogRecord record)
+    public void ReplayRecord(LogRecord record)
     {
         var batch = record.PersistBatch;
         (_term, _votedFor, _incarnation, _metadata) = (batch.Term, batch.VotedFor, record.Incarnation, record.Metadata);
@@ -86,7 +86,7 @@ internal sealed class LogReplay
 /// </param>
 public sealed record RecoveredState(
     RaftRecoveredState RaftState,
-    OrdoState State,
+    OrdoState StateMachineState,
     IncarnationRecord IncarnationRecord,
     MemberMetadata Metadata
 );

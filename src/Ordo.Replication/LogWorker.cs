@@ -14,7 +14,7 @@ public enum LogWorkerAction
     /// <summary>Take the jobs that came meanwhile, and step again.</summary>
     Continue,
 
-    /// <summary>A record is written: call <see cref="LogWorker.Flush"/>.</summary>
+    /// <summary>A record is written: call <see cref="LogWorker.FlushAndReportRecord"/>.</summary>
     Flush,
 
     /// <summary>Step again after <see cref="LogWorker.WaitTime"/>, or as soon as a job comes.</summary>
@@ -79,25 +79,31 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
             return LogWorkerAction.Continue;
         }
 
-        ReportFreeSpace();
+        ReportFreeSpaceIfChanged();
         return WaitOrAppendTailMarker();
     }
 
     /// <summary>Makes the record that was written durable, reports it and gives it back.</summary>
-    public LogRecord Flush()
+    public LogRecord FlushAndReportRecord()
     {
-        storage.Flush();
+        storage.FlushLog();
         var flushed = _pendingRecord!;
         (_pendingRecord, _isPendingRecordWritten) = (null, false);
         _hasReportedDiskFull = !storage.HasFreeSpace;
-        report(new PersistedInput(flushed.PersistBatch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace));
+        report(
+            new LogRecordPersistedInput(
+                flushed.PersistBatch.PersistId,
+                storage.FlushedRecordNumber,
+                storage.HasFreeSpace
+            )
+        );
         return flushed;
     }
 
     /// <summary>
     /// Runs the queued jobs and appends a tail marker. Jobs that do not fit on the disk were not acknowledged.
     /// </summary>
-    public void Drain()
+    public void DrainAndAppendTailMarker()
     {
         while (
             (_pendingRecord is not null || _isSegmentReleasePending)
@@ -107,7 +113,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         {
             if (action == LogWorkerAction.Flush)
             {
-                Flush();
+                FlushAndReportRecord();
             }
         }
 
@@ -119,7 +125,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         IsWaitingForDiskSpace = !storage.TryWriteRecord(record);
         if (IsWaitingForDiskSpace)
         {
-            ReportFreeSpace();
+            ReportFreeSpaceIfChanged();
             WaitTime = FreeSpacePollInterval;
             return LogWorkerAction.Wait;
         }
@@ -145,12 +151,12 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         return LogWorkerAction.Wait;
     }
 
-    private void ReportFreeSpace()
+    private void ReportFreeSpaceIfChanged()
     {
         if (_hasReportedDiskFull == storage.HasFreeSpace)
         {
             _hasReportedDiskFull = !storage.HasFreeSpace;
-            report(new FreeSpaceInput(storage.HasFreeSpace));
+            report(new FreeSpaceChangedInput(storage.HasFreeSpace));
         }
     }
 }

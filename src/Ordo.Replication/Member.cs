@@ -15,11 +15,12 @@ public sealed class Member
 {
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
 
-    private const string NotAdminMessage = "The request no longer has the admin permission. Nothing was changed.";
+    private const string AdminPermissionLostMessage =
+        "The request no longer has the admin permission. Nothing was changed.";
 
     private readonly MemberOptions _options;
     private readonly ReplicatedLog _replicatedLog;
-    private readonly StateHashChecker _hashChecker;
+    private readonly StateHashChecker _stateHashChecker;
     private readonly MembershipManager _membershipManager;
     private readonly QuotaProposer _quotaProposer;
     private readonly bool _hasExternalBackend;
@@ -34,7 +35,7 @@ public sealed class Member
     private long _appliedBytesSinceSnapshot;
     private int _proposedFeatureLevel;
     private bool _isSavingSnapshot;
-    private LogIndex? _corruptUpToIndex; // What is damaged on the disk holds no entry behind this one.
+    private LogIndex? _pendingRepairUpToIndex; // What is damaged on the disk holds no entry behind this one.
     private int _snapshotFeatureLevel; // The feature level that the newest snapshot, or the one under way, has.
     private long _issuedIdCount;
     private long _publishedMessageCount;
@@ -52,15 +53,15 @@ public sealed class Member
         Metadata = recovered.Metadata;
         _membershipManager = new MembershipManager(
             options.RaftOptions.Self,
-            ReadClusterConfiguration(recovered.State),
-            options.IsSecure
+            ReadClusterConfiguration(recovered.StateMachineState),
+            options.SupportsPeerTls
         );
         _quotaProposer = new QuotaProposer(options.QuotaCapacity);
         _hasExternalBackend = Configuration.HasExternalBackend;
-        _hashChecker = new StateHashChecker { MemberCount = HashCheckMemberCount };
+        _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };
         Incarnation = recovered.IncarnationRecord.Incarnation;
         FlushedRecordNumber = recovered.IncarnationRecord.RecordNumber;
-        State = recovered.State;
+        State = recovered.StateMachineState;
         _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
         options = _hasExternalBackend
             ? options with
@@ -136,7 +137,7 @@ public sealed class Member
             _membershipManager.OnLeaderChanged(_effects);
         }
 
-        SendStatusToPeers();
+        BroadcastStatusAndRunPeriodicTasks();
         var metadata = Metadata;
         _raftEffects = _replicatedLog.CollectEffects(_effects, ref metadata);
         Metadata = metadata;
@@ -181,11 +182,11 @@ public sealed class Member
     public LocalMemberInfo GetInfo() =>
         new()
         {
-            Self = _options.RaftOptions.Self,
+            SelfId = _options.RaftOptions.Self,
             Term = Raft.Term,
             Role = Role,
-            Leader = Raft.Leader,
-            LastIndex = Raft.LastIndex,
+            LeaderId = Raft.Leader,
+            LastLogIndex = Raft.LastIndex,
             FlushedIndex = Raft.FlushedIndex,
             CommitIndex = Raft.CommitIndex,
             AppliedIndex = AppliedIndex,
@@ -198,7 +199,7 @@ public sealed class Member
             IssuedIdCount = _issuedIdCount,
             TopicCount = State.Topics.Count,
             TopicBytes = State.Topics.TotalSizeBytes,
-            HasFreeSpace = _replicatedLog.HasFreeSpace,
+            HasFreeDiskSpace = _replicatedLog.HasFreeSpace,
             Configuration = Configuration,
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
         };
@@ -239,7 +240,7 @@ public sealed class Member
     {
         switch (input)
         {
-            case SubmitInput submit:
+            case SubmitCommandInput submit:
                 HandleSubmit(submit);
                 break;
             case ReadInput read:
@@ -251,7 +252,7 @@ public sealed class Member
             case PeerMessageInput peer:
                 _replicatedLog.ReceivePeerMessage(peer.From, peer.Message);
                 break;
-            case PersistedInput persisted:
+            case LogRecordPersistedInput persisted:
                 _replicatedLog.OnPersisted(persisted);
                 FlushedRecordNumber = persisted.RecordNumber;
                 break;
@@ -261,10 +262,10 @@ public sealed class Member
                 break;
             case PeerDisconnectedInput connection:
                 _replicatedLog.OnPeerDisconnected(connection.Peer);
-                _hashChecker.RemovePeer(connection.Peer);
+                _stateHashChecker.RemovePeer(connection.Peer);
                 _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
-            case HandshakeInput received:
+            case HandshakeReceivedInput received:
                 _membershipManager.OnHandshake(received.Handshake, Now);
                 _membershipManager.ProposeAutomaticChange(_replicatedLog, State.ClusterFeatureLevel.Current, Now);
                 break;
@@ -272,7 +273,9 @@ public sealed class Member
                 when _replicatedLog.IsReadyLeader
                     && !State.AccessControl.IsAllowed(change.Principal, Permission.Admin, ""):
                 // Only a leader proposes a change, and its state contains every acknowledged revocation.
-                _effects.CommandFailures.Add((change.Callback, new Failure(FailureKind.Rejected, NotAdminMessage)));
+                _effects.CommandFailures.Add(
+                    (change.Callback, new Failure(FailureKind.Rejected, AdminPermissionLostMessage))
+                );
                 break;
             case MembershipChangeInput change:
                 _membershipManager.HandleChangeRequest(
@@ -286,19 +289,19 @@ public sealed class Member
             case PeerRolledBackInput rolledBack:
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
                     ? Metadata
-                    : Metadata.WithUnknownIncarnation(rolledBack.Peer);
+                    : Metadata.WithPeerIncarnationUnknown(rolledBack.Peer);
                 break; // An earlier life says nothing of this one.
-            case FreeSpaceInput freeSpace:
+            case FreeSpaceChangedInput freeSpace:
                 _replicatedLog.OnFreeSpaceChanged(freeSpace.HasFreeSpace);
                 break;
             case SnapshotSavedInput saved:
                 HandleSnapshotSaved(saved);
                 break;
-            case CorruptionInput or SnapshotDueInput:
-                _corruptUpToIndex = Raft.LastIndex;
+            case DiskCorruptionFoundInput or SnapshotDueInput:
+                _pendingRepairUpToIndex = Raft.LastIndex;
                 break;
             case SnapshotOpenedInput opened:
-                Raft.OnSnapshotOpened(opened.Snapshot);
+                Raft.OnOutgoingSnapshotOpened(opened.Snapshot);
                 break;
             case SnapshotPartReadInput read:
                 Raft.OnSnapshotPartRead(read.To, read.Part);
@@ -310,7 +313,7 @@ public sealed class Member
                 HandleSnapshotInstalled(installed);
                 break;
             case SnapshotInstallFailedInput failed:
-                Raft.OnSnapshotWriteFailed(failed.Index, Now);
+                Raft.OnIncomingSnapshotWriteFailed(failed.Index, Now);
                 break;
             case TransferLeadershipInput transfer:
                 _replicatedLog.TransferLeadership(transfer.To);
@@ -320,7 +323,7 @@ public sealed class Member
         }
     }
 
-    private void HandleSubmit(SubmitInput submit)
+    private void HandleSubmit(SubmitCommandInput submit)
     {
         if (_replicatedLog.GetUnavailableReason() is { } reason)
         {
@@ -335,7 +338,9 @@ public sealed class Member
             _effects.CommandResults.Add((submit.Callback, CommandResult.FromStatus(status)));
         }
         else if (
-            (EnsureFeatureLevel(submit.Command.RequiredFeatureLevel) ?? _replicatedLog.SubmitCommand(submit)) is
+            (
+                ProposeFeatureLevelIfNeeded(submit.Command.RequiredFeatureLevel) ?? _replicatedLog.SubmitCommand(submit)
+            ) is
             { } failure
         )
         {
@@ -348,7 +353,7 @@ public sealed class Member
         var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestQuotaCapacity() : null;
         if (
             _replicatedLog.GetUnavailableReason() is not null
-            || _quotaProposer.GetCommandToPropose(State.Quotas.CurrentQuotas, smallest) is not { } command
+            || _quotaProposer.TryStartProposal(State.Quotas.CurrentQuotas, smallest) is not { } command
         )
         {
             return;
@@ -356,7 +361,7 @@ public sealed class Member
 
         if (
             _replicatedLog.SubmitCommand(
-                new SubmitInput(
+                new SubmitCommandInput(
                     _quotaProposer,
                     command,
                     SessionRequestId: null,
@@ -404,7 +409,7 @@ public sealed class Member
 
     private void HandlePeerStatus(MemberId from, MemberStatus status)
     {
-        _replicatedLog.HandlePeerStatus(from, status);
+        _replicatedLog.HandlePeerClusterTimeReport(from, status);
         Metadata = Metadata.WithPeerIncarnationRecord(from, status.LastFlushedRecord);
         if (Configuration.FindMember(from) is not { } entry)
         {
@@ -412,10 +417,10 @@ public sealed class Member
         }
 
         _peerStatuses[from] = (status, Now);
-        _membershipManager.RecordActivity(from, Now);
+        _membershipManager.RecordMemberSeen(from, Now);
         if (entry.IsVoter || _hasExternalBackend)
         {
-            _hashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
+            _stateHashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
         }
     }
 
@@ -427,9 +432,9 @@ public sealed class Member
         }
 
         _replicatedLog.CompleteReads(raftEffects, AppliedIndex, _effects);
-        _effects.ShouldOpenSnapshot = raftEffects.ShouldOpenSnapshot;
-        _effects.SnapshotPartsToRead.AddRange(raftEffects.SnapshotReadRequests);
-        _effects.ShouldCloseSnapshot = raftEffects.ShouldCloseSnapshot;
+        _effects.ShouldOpenSnapshot = raftEffects.ShouldOpenOutgoingSnapshot;
+        _effects.SnapshotPartsToRead.AddRange(raftEffects.SnapshotPartsToRead);
+        _effects.ShouldCloseSnapshot = raftEffects.ShouldCloseOutgoingSnapshot;
         _effects.SnapshotPartsToWrite.AddRange(raftEffects.ReceivedSnapshotParts);
         SaveSnapshotIfDue();
     }
@@ -441,7 +446,7 @@ public sealed class Member
         _appliedBytesSinceSnapshot += entry.EstimatedBytes;
         if (entry.Kind == EntryKind.NoOp)
         {
-            _hashChecker.OnApplied(AppliedIndex, State);
+            _stateHashChecker.OnApplied(AppliedIndex, State);
             _replicatedLog.OnNoOpApplied(entry.Term, State);
             return;
         }
@@ -450,7 +455,7 @@ public sealed class Member
         {
             State.ApplyClusterConfiguration(entry.Command.Span);
             UpdateClusterConfiguration();
-            _hashChecker.OnApplied(AppliedIndex, State);
+            _stateHashChecker.OnApplied(AppliedIndex, State);
             return;
         }
 
@@ -463,7 +468,7 @@ public sealed class Member
 
         _issuedIdCount += applied.IssuedIdCount;
         _publishedMessageCount += applied.PublishedMessageCount;
-        _hashChecker.OnApplied(AppliedIndex, State);
+        _stateHashChecker.OnApplied(AppliedIndex, State);
         _replicatedLog.OnCommandApplied(applied, _effects);
     }
 
@@ -477,7 +482,7 @@ public sealed class Member
         }
 
         _membershipManager.OnConfigurationApplied(configuration, _effects);
-        _hashChecker.MemberCount = HashCheckMemberCount;
+        _stateHashChecker.ParticipatingMemberCount = HashCheckMemberCount;
         foreach (
             var removed in _peerStatuses
                 .Keys.Where(member => configuration.Members.All(entry => entry.Id != member))
@@ -485,7 +490,7 @@ public sealed class Member
         )
         {
             _peerStatuses.Remove(removed);
-            _hashChecker.RemovePeer(removed);
+            _stateHashChecker.RemovePeer(removed);
         }
     }
 
@@ -502,7 +507,7 @@ public sealed class Member
     private void SaveSnapshotIfDue()
     {
         var isRepair = AppliedIndex > default(LogIndex) && SnapshotCoversCorruption(AppliedIndex);
-        var stateBytes = _options.ScaleSnapshotInterval ? State.Quotas.TotalUsedBytes : 0;
+        var stateBytes = _options.ScaleSnapshotIntervalWithStateSize ? State.Quotas.TotalUsedBytes : 0;
         var isDue =
             isRepair
             || _appliedBytesSinceSnapshot >= Math.Max(_options.SnapshotIntervalBytes, stateBytes)
@@ -520,23 +525,27 @@ public sealed class Member
 
     /// <summary>Whether a snapshot at an index covers what is damaged, as far as that is still in the log.</summary>
     private bool SnapshotCoversCorruption(LogIndex index) =>
-        _corruptUpToIndex is { } last && index >= LogIndex.Min(last, Raft.LastIndex);
+        _pendingRepairUpToIndex is { } last && index >= LogIndex.Min(last, Raft.LastIndex);
 
     private void HandleSnapshotSaved(SnapshotSavedInput saved)
     {
         _isSavingSnapshot = false;
         if (SnapshotCoversCorruption(saved.Index))
         {
-            _corruptUpToIndex = null; // Where there was no room for the snapshot, the damage is found again.
+            _pendingRepairUpToIndex = null; // Where there was no room for the snapshot, the damage is found again.
             if (saved.Succeeded)
             {
-                Raft.OnSnapshotReplaced();
+                Raft.OnOutgoingSnapshotReplaced();
             }
         }
 
         if (saved.Succeeded)
         {
-            Raft.CompactLog(saved.Index, _options.SnapshotCatchUpEntries, _options.SnapshotCatchUpBytes);
+            Raft.CompactLog(
+                saved.Index,
+                _options.MaxEntriesRetainedAfterSnapshot,
+                _options.MaxBytesRetainedAfterSnapshot
+            );
         }
     }
 
@@ -561,7 +570,7 @@ public sealed class Member
         UpdateClusterConfiguration();
     }
 
-    private void SendStatusToPeers()
+    private void BroadcastStatusAndRunPeriodicTasks()
     {
         if (Now < _nextStatusBroadcastAt && !_replicatedLog.ShouldSendStatus)
         {
@@ -570,7 +579,7 @@ public sealed class Member
 
         _replicatedLog.ShouldSendStatus = false;
         _nextStatusBroadcastAt = Now + _options.StatusBroadcastInterval;
-        if (_corruptUpToIndex is null && Now >= _nextScrubAt)
+        if (_pendingRepairUpToIndex is null && Now >= _nextScrubAt)
         {
             _nextScrubAt = Now + ScrubInterval;
             _effects.ShouldScrub = true;
@@ -608,7 +617,7 @@ public sealed class Member
     /// <summary>
     /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (PROMISES 22).
     /// </summary>
-    private Failure? EnsureFeatureLevel(int level)
+    private Failure? ProposeFeatureLevelIfNeeded(int level)
     {
         if (level <= Math.Max(State.ClusterFeatureLevel.Current, _proposedFeatureLevel))
         {
@@ -641,7 +650,7 @@ public sealed class Member
         }
 
         var failure = _replicatedLog.SubmitCommand(
-            new SubmitInput(
+            new SubmitCommandInput(
                 NullCallback.Instance,
                 new RaiseFeatureLevelCommand(level),
                 SessionRequestId: null,

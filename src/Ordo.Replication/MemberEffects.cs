@@ -13,23 +13,23 @@ public sealed class MemberEffects
     private (int CommandResults, int CommandFailures, int ReadsToRun, int ReadFailures) _invokedCallbackCounts;
 
     /// <summary>
-    /// One record to write and flush; then comes <see cref="PersistedInput"/>. One is under way at a time.
+    /// One record to write and flush; then comes <see cref="LogRecordPersistedInput"/>. One is under way at a time.
     /// </summary>
     public LogRecord? RecordToPersist { get; set; }
 
     public List<(MemberId To, PeerMessage Message)> MessagesToSend { get; } = [];
     public List<(ICommandCallback Callback, CommandResult Result)> CommandResults { get; } = [];
     public List<(ICommandCallback Callback, Failure Failure)> CommandFailures { get; } = [];
-    public List<(IReadCallback Callback, Failure Failure)> ReadFailures { get; } = [];
+    public List<(IStateReadCallback Callback, Failure Failure)> ReadFailures { get; } = [];
 
     /// <summary>Reads to be run on <see cref="Member.State"/> before the next turn.</summary>
-    public List<IReadCallback> ReadsToRun { get; } = [];
+    public List<IStateReadCallback> ReadsToRun { get; } = [];
 
     /// <summary>A snapshot to verify and write beside the loop; then comes <see cref="SnapshotSavedInput"/>.</summary>
     public SnapshotToSave? SnapshotToSave { get; set; }
 
     /// <summary>
-    /// Read the next piece of what is on the disk again; <see cref="CorruptionInput"/> comes if it is damaged.
+    /// Read the next piece of what is on the disk again; <see cref="DiskCorruptionFoundInput"/> comes if it is damaged.
     /// </summary>
     public bool ShouldScrub { get; set; }
 
@@ -102,7 +102,7 @@ public sealed class MemberEffects
 
 /// <summary>The state after the entry at <paramref name="Index"/>.</summary>
 /// <param name="IsRepair">Whether it is written also when there is one of that index: that one may be damaged.</param>
-public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot State, bool IsRepair = false);
+public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot StateSnapshot, bool IsRepair = false);
 
 /// <summary>What a member tells the others of itself, now and then.</summary>
 /// <param name="LastFlushedRecord">Its start, and the newest record that is flushed (PROMISES 9).</param>

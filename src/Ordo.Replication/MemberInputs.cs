@@ -8,7 +8,7 @@ namespace Ordo.Replication;
 public abstract record MemberInput;
 
 /// <summary>A client's command; when the deadline passes it fails.</summary>
-public sealed record SubmitInput(
+public sealed record SubmitCommandInput(
     ICommandCallback Callback,
     Command Command,
     SessionRequestId? SessionRequestId,
@@ -17,7 +17,7 @@ public sealed record SubmitInput(
 ) : MemberInput;
 
 /// <summary>A client's read: linearizable, or of whatever this member has.</summary>
-public sealed record ReadInput(IReadCallback Callback, bool IsLocal, Instant Deadline) : MemberInput;
+public sealed record ReadInput(IStateReadCallback Callback, bool IsLocal, Instant Deadline) : MemberInput;
 
 public sealed record PeerMessageInput(MemberId From, PeerMessage Message) : MemberInput;
 
@@ -28,7 +28,7 @@ public sealed record PeerConnectedInput(MemberId Peer) : MemberInput;
 public sealed record PeerDisconnectedInput(MemberId Peer) : MemberInput;
 
 /// <summary>A peer has greeted: one that takes part, or one whose new directory is awaited.</summary>
-public sealed record HandshakeInput(Handshake Handshake) : MemberInput;
+public sealed record HandshakeReceivedInput(Handshake Handshake) : MemberInput;
 
 /// <summary>Somebody wants another membership; the leader's caller hears when it is in force.</summary>
 public sealed record MembershipChangeInput(ICommandCallback Callback, MembershipChange Change, Principal Principal)
@@ -40,17 +40,17 @@ public sealed record PeerRolledBackInput(MemberId Peer) : MemberInput;
 /// <summary>
 /// The batch under way is flushed, as a record; <paramref name="HasFreeSpace"/>: the disk has room for more (PROMISES 7).
 /// </summary>
-public sealed record PersistedInput(long PersistId, ulong RecordNumber, bool HasFreeSpace) : MemberInput;
+public sealed record LogRecordPersistedInput(long PersistId, ulong RecordNumber, bool HasFreeSpace) : MemberInput;
 
 /// <summary>The disk has room again, or has none left.</summary>
-public sealed record FreeSpaceInput(bool HasFreeSpace) : MemberInput;
+public sealed record FreeSpaceChangedInput(bool HasFreeSpace) : MemberInput;
 
 /// <summary>A snapshot of this member's state is durable; or it could not be written, and the log stays.</summary>
 public sealed record SnapshotSavedInput(LogIndex Index, bool Succeeded) : MemberInput;
 
 /// <summary>Something on the disk is damaged, while the member still knows all that was there.</summary>
 /// <param name="Summary">What and where, as a sentence.</param>
-public sealed record CorruptionInput(string Summary) : MemberInput;
+public sealed record DiskCorruptionFoundInput(string Summary) : MemberInput;
 
 /// <summary>A snapshot is wanted now: of all that is applied, or newer.</summary>
 public sealed record SnapshotDueInput : MemberInput;

@@ -78,7 +78,7 @@ public sealed record MemberMetadata(
     /// <remarks>
     /// The fact that the member has run is kept. Otherwise a named cluster would accept it with an empty directory.
     /// </remarks>
-    public MemberMetadata WithUnknownIncarnation(MemberId member) =>
+    public MemberMetadata WithPeerIncarnationUnknown(MemberId member) =>
         GetPeerIncarnationRecord(member).Incarnation > IncarnationRecord.Unknown.Incarnation
             ? this with
             {
@@ -96,7 +96,7 @@ public sealed record MemberMetadata(
     internal void Write(ByteWriter writer)
     {
         writer.WriteVarInt64(ClusterTimeCheckpoint.ClusterTimeMs);
-        writer.WriteVarInt64(ClusterTimeCheckpoint.UnixMs);
+        writer.WriteVarInt64(ClusterTimeCheckpoint.WallClockUnixMs);
         writer.WriteVarUInt64((ulong)PeerIncarnationRecords.Count);
         foreach (var (member, last) in PeerIncarnationRecords)
         {
@@ -108,7 +108,7 @@ public sealed record MemberMetadata(
     internal static MemberMetadata Read(ref ByteReader reader)
     {
         var checkpoint = new ClusterTimeCheckpoint(reader.ReadVarInt64(), reader.ReadVarInt64());
-        var count = reader.ReadBoundedInt32(MemberId.MaxValue);
+        var count = reader.ReadBoundedVarInt32(MemberId.MaxValue);
         var peerIncarnations = new Dictionary<MemberId, IncarnationRecord>(count);
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {

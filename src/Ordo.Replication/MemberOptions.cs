@@ -11,7 +11,7 @@ public sealed record MemberOptions
     public required RaftOptions RaftOptions { get; init; }
 
     /// <summary>Whether it speaks TLS to members that do.</summary>
-    public bool IsSecure { get; init; }
+    public bool SupportsPeerTls { get; init; }
 
     /// <summary>
     /// The most commands that wait here; more are refused as busy. Four times the largest load that is measured.
@@ -40,16 +40,16 @@ public sealed record MemberOptions
     /// Whether the interval between snapshots grows with the state. The simulator turns this off, because its runs are
     /// too short to produce a log as large as the state.
     /// </summary>
-    public bool ScaleSnapshotInterval { get; init; } = true;
+    public bool ScaleSnapshotIntervalWithStateSize { get; init; } = true;
 
     /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
     public Quotas QuotaCapacity { get; init; } = Quotas.Default;
 
     /// <summary>How many entries stay in memory behind a snapshot, for followers that are a little behind.</summary>
-    public int SnapshotCatchUpEntries { get; init; } = 10_000;
+    public int MaxEntriesRetainedAfterSnapshot { get; init; } = 10_000;
 
     /// <summary>The most that these entries may weigh: with commands of the largest size, sixteen of them.</summary>
-    public long SnapshotCatchUpBytes { get; init; } = 16L * 1024 * 1024;
+    public long MaxBytesRetainedAfterSnapshot { get; init; } = 16L * 1024 * 1024;
 
     /// <summary>How long a forwarded command or a barrier may stay without progress until it is sent again.</summary>
     public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);

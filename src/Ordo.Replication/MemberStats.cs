@@ -4,17 +4,17 @@ namespace Ordo.Replication;
 
 /// <summary>Where a member stands after a turn, in plain numbers. A value, so that each turn can leave one.</summary>
 /// <param name="LeaderId">The member that leads; 0 while none is known.</param>
-/// <param name="LeaderChanges">How many leaders this member has followed or been.</param>
+/// <param name="LeaderChangeCount">How many leaders this member has followed or been.</param>
 /// <param name="IssuedIdCount">
 /// Ids of the whole cluster, as this member has applied them since it started; messages alike.
 /// </param>
-/// <param name="QuotaUsedFraction">The used fraction of the quota that is closest to its limit.</param>
+/// <param name="HighestQuotaUsedFraction">The used fraction of the quota that is closest to its limit.</param>
 public readonly record struct MemberStats(
     ConsensusRole Role,
     int LeaderId,
-    long LeaderChanges,
+    long LeaderChangeCount,
     long Term,
-    long LastIndex,
+    long LastLogIndex,
     long FlushedIndex,
     long CommitIndex,
     long AppliedIndex,
@@ -27,6 +27,6 @@ public readonly record struct MemberStats(
     long TopicBytes,
     long IssuedIdCount,
     long PublishedMessageCount,
-    bool HasFreeSpace,
-    double QuotaUsedFraction = 0
+    bool HasFreeDiskSpace,
+    double HighestQuotaUsedFraction = 0
 );

@@ -19,11 +19,11 @@ public sealed class MemberStorage : IDisposable
     private readonly IDisk _disk;
     private readonly WriteAheadLog _wal;
     private readonly SnapshotStore _snapshotStore;
-    private readonly int _maxBatchBytes;
+    private readonly int _maxRecordPayloadBytes;
     private readonly int _snapshotPartBytes;
     private readonly ByteWriter _recordBuffer = new(64 * 1024);
-    private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _closedSegments = new();
-    private (ulong SegmentGeneration, LogIndex LastIndex) _currentSegment;
+    private readonly Queue<(ulong SegmentGeneration, LogIndex LastIndex)> _closedSegmentBounds = new();
+    private (ulong SegmentGeneration, LogIndex LastIndex) _currentSegmentBounds;
     private LogRecord? _lastRecord;
     private bool _isDiskFull;
     private IncomingSnapshot? _incomingSnapshot;
@@ -34,7 +34,7 @@ public sealed class MemberStorage : IDisposable
     private MemberStorage(IDisk disk, StorageIdentity identity, WalOptions options, uint random, ulong baseIncarnation)
     {
         _disk = disk;
-        _maxBatchBytes = options.MaxPayloadBytes;
+        _maxRecordPayloadBytes = options.MaxPayloadBytes;
         _snapshotPartBytes = Math.Min(MaxSnapshotPartBytes, options.SegmentBytes);
         var replay = new LogReplay();
         _snapshotStore = SnapshotStore.Open(disk, identity);
@@ -45,8 +45,8 @@ public sealed class MemberStorage : IDisposable
                 ?? throw new MemberInvariantException(
                     $"Record {number} of the log is whole, but makes no sense to this version."
                 );
-            replay.AddRecord(record);
-            TrackLastRecord(segmentGeneration, record);
+            replay.ReplayRecord(record);
+            TrackRecordAndSegmentBounds(segmentGeneration, record);
         });
         RecoveredState = replay.BuildRecoveredState(
             _snapshotStore.Latest is { } newest ? CreateSnapshotPart(newest, offset: 0, default) : null,
@@ -66,7 +66,7 @@ public sealed class MemberStorage : IDisposable
     public long FlushedBytes => _wal.FlushedBytes;
 
     /// <summary>Whether the next batch can be written for certain.</summary>
-    public bool HasFreeSpace => !_isDiskFull || _wal.HasCapacityFor(_maxBatchBytes);
+    public bool HasFreeSpace => !_isDiskFull || _wal.HasCapacityFor(_maxRecordPayloadBytes);
 
     /// <summary>
     /// Reads what the directory holds, and makes the next boot number durable with <paramref name="random"/> in it.
@@ -105,16 +105,16 @@ public sealed class MemberStorage : IDisposable
             throw new DiskFullException("the log");
         }
 
-        storage.Flush();
+        storage.FlushLog();
         return storage;
     }
 
     /// <summary>
-    /// Writes one batch, to be followed by <see cref="Flush"/>. False when the disk is full: nothing was written.
+    /// Writes one batch, to be followed by <see cref="FlushLog"/>. False when the disk is full: nothing was written.
     /// </summary>
     public bool TryWriteRecord(LogRecord record)
     {
-        WriteAheadLog.StartRecord(_recordBuffer);
+        WriteAheadLog.ResetBufferAndReserveHeader(_recordBuffer);
         record.Write(_recordBuffer);
         if (!_wal.TryEnsureCapacity(_recordBuffer.Length, useReserve: record.PersistBatch.Entries.IsEmpty))
         {
@@ -122,22 +122,22 @@ public sealed class MemberStorage : IDisposable
             return false;
         }
 
-        TrackLastRecord(_wal.Write(_recordBuffer).SegmentGeneration, record);
+        TrackRecordAndSegmentBounds(_wal.Write(_recordBuffer).SegmentGeneration, record);
         return true;
     }
 
-    public void Flush() => _wal.Flush();
+    public void FlushLog() => _wal.Flush();
 
     /// <summary>One step towards the next segment, ahead of time. True when nothing is left to do for now.</summary>
     public bool PreallocateSpareSegment()
     {
-        var state = _wal.PreallocateSpareSegment();
+        var state = _wal.PreallocateSpareSegmentChunk();
         _isDiskFull = state == SpareSegmentState.DiskFull;
         return state is SpareSegmentState.Ready or SpareSegmentState.DiskFull;
     }
 
-    /// <summary>See <see cref="WriteAheadLog.AppendTailMarker"/>; for times without work.</summary>
-    public void AppendTailMarker() => _wal.AppendTailMarker();
+    /// <summary>See <see cref="WriteAheadLog.AppendAndFlushEmptyTailRecord"/>; for times without work.</summary>
+    public void AppendTailMarker() => _wal.AppendAndFlushEmptyTailRecord();
 
     /// <summary>Frees the segments that hold nothing behind a durable snapshot.</summary>
     /// <remarks>
@@ -147,21 +147,23 @@ public sealed class MemberStorage : IDisposable
     {
         if (
             _wal.IsActiveSegmentCorrupt
-            && _currentSegment.LastIndex <= snapshotIndex
+            && _currentSegmentBounds.LastIndex <= snapshotIndex
             && _lastRecord is { } last
             && TryWriteRecord(last.WithoutEntries())
         )
         {
-            Flush();
+            FlushLog();
         }
 
-        while (_closedSegments.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
+        while (_closedSegmentBounds.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
         {
-            _closedSegments.Dequeue();
+            _closedSegmentBounds.Dequeue();
         }
 
         _wal.ReleaseSegmentsBefore(
-            _closedSegments.TryPeek(out var first) ? first.SegmentGeneration : _currentSegment.SegmentGeneration
+            _closedSegmentBounds.TryPeek(out var first)
+                ? first.SegmentGeneration
+                : _currentSegmentBounds.SegmentGeneration
         );
     }
 
@@ -171,7 +173,7 @@ public sealed class MemberStorage : IDisposable
     /// <exception cref="CorruptFileException">
     /// There is something else than was written. The state in memory still makes up for it.
     /// </exception>
-    public void Scrub()
+    public void ScrubNextBatch()
     {
         _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _snapshotPartBytes)];
         var progress = _scrubEnumerator
@@ -209,7 +211,7 @@ public sealed class MemberStorage : IDisposable
     {
         if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))
         {
-            snapshot.State.Verify(); // The leader's snapshot, installed while this one waited for its turn, holds all of it.
+            snapshot.StateSnapshot.VerifyContentHash(); // The leader's snapshot, installed while this one waited for its turn, holds all of it.
             return;
         }
 
@@ -218,17 +220,17 @@ public sealed class MemberStorage : IDisposable
             DiscardIncomingSnapshot(); // This one holds all of it.
         }
 
-        _snapshotStore.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer => snapshot.State.Write(
-                chunk =>
-                {
-                    stop.ThrowIfCancellationRequested();
-                    writer.Write(chunk);
-                }
-            ));
+        _snapshotStore.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer =>
+            snapshot.StateSnapshot.VerifyAndWriteInChunks(chunk =>
+            {
+                stop.ThrowIfCancellationRequested();
+                writer.Write(chunk);
+            })
+        );
     }
 
     /// <summary>Opens the newest snapshot for <see cref="ReadSnapshotPart"/>, and says which one it is.</summary>
-    public SnapshotPart OpenSnapshot()
+    public SnapshotPart OpenLatestSnapshot()
     {
         CloseSnapshot();
         _openSnapshotReader = _snapshotStore.TryOpenLatest()
@@ -241,7 +243,7 @@ public sealed class MemberStorage : IDisposable
     {
         var reader = _openSnapshotReader
             ?? throw new MemberInvariantException("A part of a snapshot is asked for, and none is open.");
-        var bytes = new byte[Math.Min(_snapshotPartBytes, reader.Info.StateBytes - offset)];
+        var bytes = new byte[Math.Min(_snapshotPartBytes, reader.Info.StateSizeBytes - offset)];
         reader.Read(offset, bytes);
         return CreateSnapshotPart(reader.Info, offset, bytes);
     }
@@ -253,9 +255,9 @@ public sealed class MemberStorage : IDisposable
     }
 
     /// <summary>Reads the newest snapshot from its beginning to its end.</summary>
-    public IEnumerable<SnapshotPart> ReadSnapshot()
+    public IEnumerable<SnapshotPart> ReadLatestSnapshotParts()
     {
-        var next = OpenSnapshot();
+        var next = OpenLatestSnapshot();
         try
         {
             while (next.EndOffset < next.TotalBytes)
@@ -274,7 +276,7 @@ public sealed class MemberStorage : IDisposable
     /// Takes the next part of a snapshot of the leader. False: it belongs to one that is of no use any more.
     /// </summary>
     /// <param name="state">With the last part, which makes the snapshot durable: its state.</param>
-    public bool TryWriteSnapshotPart(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
+    public bool TryWriteIncomingSnapshotPart(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
     {
         stop.ThrowIfCancellationRequested();
         state = null;
@@ -297,7 +299,7 @@ public sealed class MemberStorage : IDisposable
             _incomingSnapshot ??= new IncomingSnapshot(
                 _snapshotStore.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value)
             );
-            state = _incomingSnapshot.WritePart(part);
+            state = _incomingSnapshot.WritePartAndCommitIfLast(part);
             _incomingSnapshot = state is null ? _incomingSnapshot : null;
             return true;
         }
@@ -323,7 +325,13 @@ public sealed class MemberStorage : IDisposable
     }
 
     private static SnapshotPart CreateSnapshotPart(SnapshotInfo snapshot, long offset, ReadOnlyMemory<byte> bytes) =>
-        new(new LogIndex((long)snapshot.Index), new Term((long)snapshot.Term), offset, snapshot.StateBytes, bytes);
+        new(
+            new LogIndex((long)snapshot.LastIncludedIndex),
+            new Term((long)snapshot.LastIncludedTerm),
+            offset,
+            snapshot.StateSizeBytes,
+            bytes
+        );
 
     /// <summary>The state of the newest snapshot, or that of the beginning.</summary>
     private OrdoState LoadStateFromSnapshot()
@@ -336,29 +344,32 @@ public sealed class MemberStorage : IDisposable
 
         var loader = new StateSnapshotLoader();
         var bytes = new byte[_snapshotPartBytes];
-        for (var offset = 0L; offset < reader.Info.StateBytes; )
+        for (var offset = 0L; offset < reader.Info.StateSizeBytes; )
         {
             var count = reader.Read(offset, bytes);
-            loader.AppendChunk(bytes.AsSpan(0, count));
+            loader.LoadChunk(bytes.AsSpan(0, count));
             offset += count;
         }
 
-        return loader.Finish();
+        return loader.VerifyCompleteAndGetState();
     }
 
     private bool IsCoveredBySnapshot(LogIndex index) =>
-        _snapshotStore.Latest is { } newest && newest.Index >= (ulong)index.Value;
+        _snapshotStore.Latest is { } newest && newest.LastIncludedIndex >= (ulong)index.Value;
 
-    private void TrackLastRecord(ulong segmentGeneration, LogRecord record)
+    private void TrackRecordAndSegmentBounds(ulong segmentGeneration, LogRecord record)
     {
         var last = record.PersistBatch.PrevLogIndex + record.PersistBatch.Entries.Length;
-        if (_currentSegment.SegmentGeneration != 0 && _currentSegment.SegmentGeneration != segmentGeneration)
+        if (
+            _currentSegmentBounds.SegmentGeneration != 0
+            && _currentSegmentBounds.SegmentGeneration != segmentGeneration
+        )
         {
-            _closedSegments.Enqueue(_currentSegment);
-            _currentSegment = default;
+            _closedSegmentBounds.Enqueue(_currentSegmentBounds);
+            _currentSegmentBounds = default;
         }
 
-        _currentSegment = (segmentGeneration, LogIndex.Max(_currentSegment.LastIndex, last));
+        _currentSegmentBounds = (segmentGeneration, LogIndex.Max(_currentSegmentBounds.LastIndex, last));
         _lastRecord = record;
     }
 }

@@ -42,9 +42,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     private const string LeaderChangedMessage =
         "Another member leads now, and may or may not have made the change. See 'ordo cluster status'.";
 
-    private readonly Dictionary<int, (Handshake Handshake, Instant ReceivedAt)> _handshakes = [];
+    private readonly Dictionary<int, (Handshake Handshake, Instant ReceivedAt)> _lastHandshakeByMemberNumber = [];
     private readonly Dictionary<MemberId, Instant> _lastSeenAtByMember = [];
-    private readonly Dictionary<MemberId, int> _featureLevelByMember = [];
+    private readonly Dictionary<MemberId, int> _maxFeatureLevelByMember = [];
     private ICommandCallback? _pendingChangeCallback;
     private long _proposedConfigurationVersion; // The version of the last roster that this leader put into the log.
 
@@ -55,14 +55,14 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
     public void OnHandshake(Handshake handshake, Instant now)
     {
-        _handshakes[handshake.From.Value] = (handshake, now);
-        if (handshake.Configuration is not null)
+        _lastHandshakeByMemberNumber[handshake.From.Value] = (handshake, now);
+        if (handshake.SenderConfiguration is not null)
         {
-            _featureLevelByMember[handshake.From] = handshake.MaxFeatureLevel;
+            _maxFeatureLevelByMember[handshake.From] = handshake.MaxFeatureLevel;
         }
     }
 
-    public void RecordActivity(MemberId member, Instant now) => _lastSeenAtByMember[member] = now;
+    public void RecordMemberSeen(MemberId member, Instant now) => _lastSeenAtByMember[member] = now;
 
     /// <summary>A member's connection is closed: most likely its process has ended.</summary>
     public void OnPeerDisconnected(MemberId member) => _lastSeenAtByMember.Remove(member);
@@ -73,9 +73,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             .Members.Where(entry =>
                 !entry.IsWaitingToJoin
                 && entry.Id != self
-                && _featureLevelByMember.GetValueOrDefault(entry.Id, assumedLevel) < level
+                && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id, assumedLevel) < level
             )
-            .Select(entry => (entry.Id, _featureLevelByMember.ContainsKey(entry.Id)));
+            .Select(entry => (entry.Id, _maxFeatureLevelByMember.ContainsKey(entry.Id)));
 
     /// <summary>Somebody asks for a change, and hears when it is in force, or why it cannot be.</summary>
     public void HandleChangeRequest(
@@ -134,7 +134,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     /// <summary>The leader takes the next step towards what is wanted, if there is one.</summary>
     public void ProposeAutomaticChange(ReplicatedLog log, int level, Instant now)
     {
-        if (log.IsReadyLeader && !IsChangeInProgress && FindAutomaticChange(log, level, now) is { } next)
+        if (log.IsReadyLeader && !IsChangeInProgress && PlanAutomaticChange(log, level, now) is { } next)
         {
             TryProposeConfiguration(next, log);
         }
@@ -170,16 +170,17 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         return isProposed;
     }
 
-    private ClusterConfiguration? FindAutomaticChange(ReplicatedLog log, int level, Instant now)
+    private ClusterConfiguration? PlanAutomaticChange(ReplicatedLog log, int level, Instant now)
     {
         foreach (var entry in Configuration.Members)
         {
             var handshake =
-                _handshakes.TryGetValue(entry.Id.Value, out var last) && now - last.ReceivedAt < LivenessTimeout
+                _lastHandshakeByMemberNumber.TryGetValue(entry.Id.Value, out var last)
+                && now - last.ReceivedAt < LivenessTimeout
                     ? last.Handshake
                     : null;
             if (
-                handshake is { IsCorrupt: true }
+                handshake is { IsSenderDirectoryCorrupt: true }
                 && handshake.DirectoryId == entry.DirectoryId
                 && PlanReplaceMember(entry) is var replaced
                 && CanReplaceAutomatically(replaced, log, level, now)
@@ -190,7 +191,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
             if (
                 entry.IsWaitingToJoin
-                && handshake is { Configuration: null, MaxFeatureLevel: >= FeatureLevel.MembershipChanges }
+                && handshake is { SenderConfiguration: null, MaxFeatureLevel: >= FeatureLevel.MembershipChanges }
                 && handshake.MaxFeatureLevel >= level
             )
             {
@@ -203,7 +204,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
                 entry is { IsWaitingToJoin: false, IsVoter: false, ShouldBeVoter: true }
                 && log.Raft.IsFollowerCaughtUp(entry.Id)
                 && Configuration.WithMember(entry with { IsVoter = true }) is var next
-                && ValidateQuorum(next, now) is null
+                && ValidateQuorumIsReachable(next, now) is null
             )
             {
                 return next;
@@ -212,19 +213,19 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
         // Once everybody speaks TLS, nobody needs to take anything else.
         return
-            !Configuration.IsSecure
+            !Configuration.RequiresPeerTls
             && isSecure
             && Configuration.Members.All(entry =>
                 entry.Id == self
                 || (
-                    _handshakes.TryGetValue(entry.Id.Value, out var last)
-                    && last.Handshake is { IsSecure: true } lastHandshake
+                    _lastHandshakeByMemberNumber.TryGetValue(entry.Id.Value, out var last)
+                    && last.Handshake is { SenderSupportsTls: true } lastHandshake
                     && lastHandshake.DirectoryId == entry.DirectoryId
                 )
             )
             ? Configuration with
             {
-                IsSecure = true,
+                RequiresPeerTls = true,
                 Version = Configuration.Version + 1,
             }
             : null;
@@ -331,7 +332,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return (null, $"Member {number} belongs to the cluster already.");
         }
 
-        if (newMember.Configuration is { } other)
+        if (newMember.SenderConfiguration is { } other)
         {
             return (
                 null,
@@ -388,11 +389,11 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return "The members of this cluster have changed a million times, and cannot any more.";
         }
 
-        return ValidateQuorum(next, now);
+        return ValidateQuorumIsReachable(next, now);
     }
 
     /// <summary>Who keeps a roster from having a majority, in a sentence; null when nobody does.</summary>
-    private string? ValidateQuorum(ClusterConfiguration next, Instant now)
+    private string? ValidateQuorumIsReachable(ClusterConfiguration next, Instant now)
     {
         var voters = next.Membership.Voters;
         var unreachable = voters.Where(voter => voter != self && !IsMemberAlive(voter, now)).ToList();

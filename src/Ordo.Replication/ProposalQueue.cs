@@ -8,11 +8,11 @@ namespace Ordo.Replication;
 /// must be filled: earlier it can still be refused as not done, later its outcome is unknown until seen.</remarks>
 internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
-    private readonly Queue<SubmitInput> _unnumberedCommands = new();
+    private readonly Queue<SubmitCommandInput> _unnumberedCommands = new();
     private readonly List<Proposal> _numberedProposals = [];
     private readonly ByteWriter _commandBuffer = new(4096);
     private readonly List<int> _commandEndOffsets = [];
-    private readonly Dictionary<Principal, (int Count, long Bytes)> _usageByUser = [];
+    private readonly Dictionary<Principal, (int Count, long Bytes)> _queueUsageByUser = [];
 
     private int _firstPendingProposalIndex;
     private ulong _nextCommandNumber = 1;
@@ -21,14 +21,14 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     private long _unnumberedCommandBytes;
     private Instant _nextDeadline = Instant.DistantFuture;
     private Instant _lastProgressAt = Instant.DistantPast;
-    private string? _rejectionReason;
+    private string? _leaderRejectionReason;
 
-    private sealed record Proposal(ulong CommandNumber, SubmitInput Input, ReadOnlyMemory<byte> EncodedCommand)
+    private sealed record Proposal(ulong CommandNumber, SubmitCommandInput Input, ReadOnlyMemory<byte> EncodedCommand)
     {
         /// <summary>
         /// The caller was told that the outcome is unknown; the command stays, because its number must be filled.
         /// </summary>
-        public bool IsAbandoned { get; set; }
+        public bool IsReportedAsOutcomeUnknown { get; set; }
     }
 
     public int Count => _unnumberedCommands.Count + _numberedProposals.Count - _firstPendingProposalIndex;
@@ -37,9 +37,9 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     public int UnnumberedCount => _unnumberedCommands.Count;
 
     /// <summary>
-    /// Whether <see cref="TakeUnsentBatch"/> has something to give, or would have after <see cref="AssignCommandNumbers"/>.
+    /// Whether <see cref="TakeUnsentBatch"/> has something to give, or would have after <see cref="NumberAndEncodeCommands"/>.
     /// </summary>
-    public bool HasUnsent =>
+    public bool HasUnsentCommands =>
         _unnumberedCommands.Count > 0
         || (
             _firstPendingProposalIndex < _numberedProposals.Count
@@ -56,9 +56,9 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             ? Instant.Min(_nextDeadline, _lastProgressAt + options.ResendTimeout)
             : _nextDeadline;
 
-    public Failure? Add(SubmitInput input)
+    public Failure? EnqueueOrReject(SubmitCommandInput input)
     {
-        if (_rejectionReason is { } reason && _firstPendingProposalIndex < _numberedProposals.Count)
+        if (_leaderRejectionReason is { } reason && _firstPendingProposalIndex < _numberedProposals.Count)
         {
             return new Failure(FailureKind.Unavailable, reason);
         }
@@ -77,7 +77,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         // One user gets at most half of the queue, so that the others, and an admin who revokes that user, get through.
         if (input.Principal.IsUser)
         {
-            var (count, bytes) = _usageByUser.GetValueOrDefault(input.Principal);
+            var (count, bytes) = _queueUsageByUser.GetValueOrDefault(input.Principal);
             if (count > options.MaxPendingCommands / 2 || bytes > options.MaxPendingCommandBytes / 2)
             {
                 return new Failure(
@@ -86,11 +86,11 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
                 );
             }
 
-            _usageByUser[input.Principal] = (count + 1, bytes + input.Command.PayloadBytes);
+            _queueUsageByUser[input.Principal] = (count + 1, bytes + input.Command.PayloadSizeBytes);
         }
 
         _unnumberedCommands.Enqueue(input);
-        _unnumberedCommandBytes += input.Command.PayloadBytes;
+        _unnumberedCommandBytes += input.Command.PayloadSizeBytes;
         _nextDeadline = Instant.Min(_nextDeadline, input.Deadline);
         return null;
     }
@@ -98,7 +98,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     /// <summary>
     /// Gives every waiting command its number and its bytes; called when there is somebody to order them.
     /// </summary>
-    public void AssignCommandNumbers(long unixMs)
+    public void NumberAndEncodeCommands(long unixMs)
     {
         if (_unnumberedCommands.Count == 0)
         {
@@ -172,23 +172,23 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     }
 
     /// <summary>Another leader, or a new connection to it: everything without a result is sent again.</summary>
-    public void ResendAll()
+    public void MarkAllForResend()
     {
         _lastSentCommandNumber = FirstPendingCommandNumber - 1;
-        _rejectionReason = null;
+        _leaderRejectionReason = null;
     }
 
     /// <summary>
     /// The leader did not take the last commands: missing ones are sent at once, the others when they made no progress.
     /// </summary>
-    public void HandleRejection(ForwardRejected rejection)
+    public void HandleLeaderRejection(ForwardRejected rejection)
     {
         if (rejection.Incarnation != incarnation)
         {
             return;
         }
 
-        _rejectionReason = rejection.Reason;
+        _leaderRejectionReason = rejection.Reason;
         if (rejection.HasMissingCommands)
         {
             _lastSentCommandNumber = Math.Min(
@@ -207,10 +207,10 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             );
         }
 
-        _rejectionReason = null;
+        _leaderRejectionReason = null;
         _lastProgressAt = now;
-        var completed = RemoveFirst();
-        if (!completed.IsAbandoned)
+        var completed = DequeueFirstNumberedProposal();
+        if (!completed.IsReportedAsOutcomeUnknown)
         {
             effects.CommandResults.Add((completed.Input.Callback, result));
         }
@@ -226,8 +226,8 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
             && FirstPendingCommandNumber <= appliedNumber
         )
         {
-            var covered = RemoveFirst();
-            if (covered.IsAbandoned)
+            var covered = DequeueFirstNumberedProposal();
+            if (covered.IsReportedAsOutcomeUnknown)
             {
                 continue;
             }
@@ -259,7 +259,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     }
 
     /// <summary>Lets deadlines pass, and sends again what made no progress.</summary>
-    public void CheckTimeouts(Instant now, MemberEffects effects)
+    public void HandleResendAndDeadlineTimeouts(Instant now, MemberEffects effects)
     {
         if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
         {
@@ -281,10 +281,12 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     public void FailAll(string reason, MemberEffects effects)
     {
         foreach (
-            var proposal in _numberedProposals.Skip(_firstPendingProposalIndex).Where(proposal => !proposal.IsAbandoned)
+            var proposal in _numberedProposals
+                .Skip(_firstPendingProposalIndex)
+                .Where(proposal => !proposal.IsReportedAsOutcomeUnknown)
         )
         {
-            proposal.IsAbandoned = true;
+            proposal.IsReportedAsOutcomeUnknown = true;
             effects.CommandFailures.Add(
                 (
                     proposal.Input.Callback,
@@ -311,7 +313,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         for (var index = _firstPendingProposalIndex; index < _numberedProposals.Count; index++)
         {
             var proposal = _numberedProposals[index];
-            if (proposal.IsAbandoned)
+            if (proposal.IsReportedAsOutcomeUnknown)
             {
                 continue;
             }
@@ -322,7 +324,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
                 continue;
             }
 
-            proposal.IsAbandoned = true;
+            proposal.IsReportedAsOutcomeUnknown = true;
             effects.CommandFailures.Add(
                 (
                     proposal.Input.Callback,
@@ -347,7 +349,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
                 continue;
             }
 
-            _unnumberedCommandBytes -= input.Command.PayloadBytes;
+            _unnumberedCommandBytes -= input.Command.PayloadSizeBytes;
             DecrementUserUsage(input);
             effects.CommandFailures.Add(
                 (
@@ -362,15 +364,15 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
     }
 
     /// <summary>Removes a command that leaves the queue from the share of its user.</summary>
-    private void DecrementUserUsage(SubmitInput input)
+    private void DecrementUserUsage(SubmitCommandInput input)
     {
-        if (input.Principal.IsUser && _usageByUser.Remove(input.Principal, out var usage) && usage.Count > 1)
+        if (input.Principal.IsUser && _queueUsageByUser.Remove(input.Principal, out var usage) && usage.Count > 1)
         {
-            _usageByUser[input.Principal] = (usage.Count - 1, usage.Bytes - input.Command.PayloadBytes);
+            _queueUsageByUser[input.Principal] = (usage.Count - 1, usage.Bytes - input.Command.PayloadSizeBytes);
         }
     }
 
-    private Proposal RemoveFirst()
+    private Proposal DequeueFirstNumberedProposal()
     {
         var first = _numberedProposals[_firstPendingProposalIndex++];
         _numberedCommandBytes -= first.EncodedCommand.Length;

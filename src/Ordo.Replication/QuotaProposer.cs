@@ -16,7 +16,7 @@ internal sealed class QuotaProposer(Quotas capacity) : ICommandCallback
     /// <summary>Returns the command to propose, or null. Its outcome must be reported to this object.</summary>
     /// <param name="current">The quotas in this member's state.</param>
     /// <param name="smallest">The smallest capacity among all members, or null if it is not known.</param>
-    public SetQuotasCommand? GetCommandToPropose(Quotas current, Quotas? smallest)
+    public SetQuotasCommand? TryStartProposal(Quotas current, Quotas? smallest)
     {
         if (_isProposalPending)
         {

@@ -12,7 +12,7 @@ namespace Ordo.Replication;
 /// <para>A <see cref="Member"/> submits commands, applies what is delivered, and has reads wait for a barrier. Who
 /// leads, how commands get there, and which connections there are, is known here only.</para>
 /// <para>The way of one command: <see cref="SubmitCommand"/> → <see cref="ProposalQueue"/> numbers it → the leader's
-/// <see cref="CommandAdmission"/> puts it into the log once → it is delivered on every member → the one whose number it
+/// <see cref="LeaderCommandAdmission"/> puts it into the log once → it is delivered on every member → the one whose number it
 /// carries answers. PROMISES 4, 12 and 15 are kept here and in the types named.</para>
 /// </remarks>
 internal sealed class ReplicatedLog
@@ -20,7 +20,7 @@ internal sealed class ReplicatedLog
     /// <summary>
     /// The most messages of commands that gather. More are dropped while a new leader gets ready; else all go now.
     /// </summary>
-    private const int MaxBufferedForwards = 128;
+    private const int MaxBufferedForwardMessages = 128;
 
     private const string LeaderDiskFullMessage =
         "The disk of the leader is full, and another member takes over. Retry after a moment.";
@@ -29,35 +29,35 @@ internal sealed class ReplicatedLog
     private const string DiskFullMessage =
         "The disk of this member is full. Free space, or send the request to another member.";
 
-    private readonly MemberId _self;
+    private readonly MemberId _selfId;
     private readonly ulong _incarnation;
     private readonly TimeSpan _diskStallTimeout;
     private readonly ProposalQueue _proposalQueue;
-    private readonly ReadQueue _readQueue;
-    private readonly CommandAdmission _commandAdmission = new();
+    private readonly LinearizableReadQueue _readQueue;
+    private readonly LeaderCommandAdmission _commandAdmission = new();
     private readonly ClusterClock _clusterClock;
-    private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwards = [];
+    private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwardedCommands = [];
 
     private GroupCommitPolicy _groupCommitPolicy;
     private StepTime _stepTime;
-    private bool _hasFreeSpace = true;
+    private bool _hasFreeDiskSpace = true;
     private Instant _flushStartedAt = Instant.DistantFuture;
     private bool _isWaitingForGroupCommit;
     private (Term Term, MemberId Leader) _lastKnownLeader;
 
     public ReplicatedLog(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
     {
-        (_self, _incarnation) = (options.RaftOptions.Self, recovered.IncarnationRecord.Incarnation);
+        (_selfId, _incarnation) = (options.RaftOptions.Self, recovered.IncarnationRecord.Incarnation);
         _stepTime = start;
         _clusterClock = new ClusterClock(
-            _self,
+            _selfId,
             recovered.Metadata.ClusterTimeCheckpoint,
             start,
             options.InitialConfiguration.IsNamedCluster
         );
         Raft = new RaftMachine(options.RaftOptions, recovered.RaftState, seed, Now);
-        _proposalQueue = new ProposalQueue(_self.WithoutGeneration, _incarnation, options);
-        _readQueue = new ReadQueue(_incarnation, options);
+        _proposalQueue = new ProposalQueue(_selfId.WithoutGeneration, _incarnation, options);
+        _readQueue = new LinearizableReadQueue(_incarnation, options);
         _groupCommitPolicy = new GroupCommitPolicy(Now);
         _diskStallTimeout = 2 * options.RaftOptions.ElectionTimeoutMax;
     }
@@ -76,7 +76,7 @@ internal sealed class ReplicatedLog
 
     public int PendingCommandCount => _proposalQueue.Count;
 
-    public bool HasFreeSpace => _hasFreeSpace;
+    public bool HasFreeSpace => _hasFreeDiskSpace;
 
     /// <summary>Counts the leaders that this member has followed or been.</summary>
     public long LeaderChangeCount { get; private set; }
@@ -90,19 +90,19 @@ internal sealed class ReplicatedLog
     public bool IsIdle => _proposalQueue.Count == 0 && _readQueue.Count == 0 && (!IsLeader || IsOnlyVoter);
 
     /// <summary>Whether nothing new is delivered: other members have the news.</summary>
-    public bool IsCutOffFromUpdates => Raft.Leader.IsNone || !_hasFreeSpace || IsDiskStalled;
+    public bool IsCutOffFromUpdates => Raft.Leader.IsNone || !_hasFreeDiskSpace || IsDiskStalled;
 
     /// <summary>
     /// Whether a flush takes so long that another leader is at work by now: clients are better off there (PROMISES 9a).
     /// </summary>
-    public bool IsDiskStalled => _hasFreeSpace && !IsOnlyVoter && Now - _flushStartedAt >= _diskStallTimeout;
+    public bool IsDiskStalled => _hasFreeDiskSpace && !IsOnlyVoter && Now - _flushStartedAt >= _diskStallTimeout;
 
     private Instant Now => _stepTime.Now;
 
-    private bool IsLeader => Raft.Leader == _self;
+    private bool IsLeader => Raft.Leader == _selfId;
 
     /// <summary>Whether no other member could lead.</summary>
-    private bool IsOnlyVoter => Raft.Voters.Count == 1 && Raft.Voters[0] == _self;
+    private bool IsOnlyVoter => Raft.Voters.Count == 1 && Raft.Voters[0] == _selfId;
 
     /// <summary>
     /// Whether this member leads, has applied all that was ordered before, and knows the age by which keys end.
@@ -110,7 +110,7 @@ internal sealed class ReplicatedLog
     public bool IsReadyLeader =>
         IsLeader && _commandAdmission.IsAdmittingInTerm(Raft.Term) && _clusterClock.QuorumTimeMs > 0;
 
-    private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeSpace;
+    private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeDiskSpace;
 
     /// <summary>Begins a turn.</summary>
     public void BeginStep(StepTime time)
@@ -121,19 +121,19 @@ internal sealed class ReplicatedLog
 
     /// <summary>Why no command is taken; null when one is.</summary>
     public string? GetUnavailableReason() =>
-        !_hasFreeSpace ? DiskFullMessage
+        !_hasFreeDiskSpace ? DiskFullMessage
         : IsDiskStalled ? DiskStalledMessage
         : null;
 
     /// <summary>Takes a command of a client; gives why not.</summary>
-    public Failure? SubmitCommand(SubmitInput submit) => _proposalQueue.Add(submit);
+    public Failure? SubmitCommand(SubmitCommandInput submit) => _proposalQueue.EnqueueOrReject(submit);
 
     /// <summary>Has another roster ordered, if this member leads and the one before it is in force.</summary>
     public bool TryProposeConfiguration(ClusterConfiguration configuration)
     {
         var command = new ByteWriter();
         ClusterConfigurationCodec.WriteLogEntry(command, configuration);
-        return Raft.TryProposeMembershipChange(_self, command.ToArray());
+        return Raft.TryProposeMembershipChange(_selfId, command.ToArray());
     }
 
     /// <summary>
@@ -154,17 +154,17 @@ internal sealed class ReplicatedLog
                 Raft.Receive(from, raftMessage, Now);
                 break;
             case ForwardedCommands forwarded:
-                HandleForwardedCommands(from, forwarded);
+                BufferForwardedCommands(from, forwarded);
                 break;
             case ForwardRejected rejection:
-                _proposalQueue.HandleRejection(rejection);
+                _proposalQueue.HandleLeaderRejection(rejection);
                 break;
         }
     }
 
     /// <summary>Hears what another member believes the age of the cluster to be.</summary>
-    public void HandlePeerStatus(MemberId from, MemberStatus status) =>
-        _clusterClock.HandleReport(
+    public void HandlePeerClusterTimeReport(MemberId from, MemberStatus status) =>
+        _clusterClock.HandlePeerTimeReport(
             from,
             status.ClusterTimeReport,
             isFromLeader: from == Raft.Leader && status.Role == ConsensusRole.Leader,
@@ -172,9 +172,9 @@ internal sealed class ReplicatedLog
         );
 
     /// <summary>What to tell the others of that age.</summary>
-    public ClusterTimeReport CreateClusterTimeReport() => _clusterClock.CreateReport(_stepTime, IsLeader);
+    public ClusterTimeReport CreateClusterTimeReport() => _clusterClock.CreateTimeReportToSend(_stepTime, IsLeader);
 
-    public void OnPersisted(PersistedInput persisted)
+    public void OnPersisted(LogRecordPersistedInput persisted)
     {
         Raft.OnPersisted(persisted.PersistId);
         _flushStartedAt = Instant.DistantFuture;
@@ -183,7 +183,7 @@ internal sealed class ReplicatedLog
 
     public void OnFreeSpaceChanged(bool hasFreeSpace)
     {
-        _hasFreeSpace = hasFreeSpace;
+        _hasFreeDiskSpace = hasFreeSpace;
         Raft.OnFreeSpaceChanged(hasFreeSpace, Now); // A member that cannot write cannot answer its clients; another one can.
     }
 
@@ -216,8 +216,8 @@ internal sealed class ReplicatedLog
     public void DispatchPendingRequests(OrdoState state, MemberEffects effects)
     {
         UpdateClusterTime(state);
-        BatchForwardedCommands(effects);
-        SendCommands(effects);
+        HoldOrProposeForwardedCommands(effects);
+        ProposeOrForwardLocalCommands(effects);
         _readQueue.RequestBarrier(Raft, Now);
     }
 
@@ -225,7 +225,7 @@ internal sealed class ReplicatedLog
     /// <param name="metadata">Becomes what the record to write says besides.</param>
     public RaftEffects CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
     {
-        var raftEffects = Raft.CollectEffects(diskIdle: true);
+        var raftEffects = Raft.EndStepAndCollectEffects(diskIdle: true);
         foreach (var (to, message) in raftEffects.MessagesToSend)
         {
             effects.MessagesToSend.Add((to, message));
@@ -258,7 +258,7 @@ internal sealed class ReplicatedLog
     /// <summary>A command is applied: who submitted it here hears of it.</summary>
     public void OnCommandApplied(in ApplyResult applied, MemberEffects effects)
     {
-        if (applied.Origin.Member != _self.WithoutGeneration || applied.Origin.Incarnation != _incarnation)
+        if (applied.Origin.Member != _selfId.WithoutGeneration || applied.Origin.Incarnation != _incarnation)
         {
             return;
         }
@@ -269,7 +269,7 @@ internal sealed class ReplicatedLog
                 _proposalQueue.CompleteCommand(applied.Origin.CommandNumber, applied.Result, Now, effects);
                 break;
             case ApplyOutcome.OriginOutOfOrder:
-                _proposalQueue.ResendAll();
+                _proposalQueue.MarkAllForResend();
                 break;
         }
     }
@@ -287,7 +287,7 @@ internal sealed class ReplicatedLog
             _readQueue.OnBarrierFailed(barrierId);
         }
 
-        _readQueue.OnApplied(appliedIndex, effects);
+        _readQueue.ReleaseReadsUpToAppliedIndex(appliedIndex, effects);
     }
 
     /// <summary>Ends a turn; gives when the next one is wanted although nothing happens.</summary>
@@ -299,8 +299,8 @@ internal sealed class ReplicatedLog
             _proposalQueue.FailAll(DiskStalledMessage, effects); // What becomes of them is seen on other members first.
         }
 
-        _proposalQueue.CheckTimeouts(Now, effects);
-        _readQueue.CheckTimeouts(Now, effects);
+        _proposalQueue.HandleResendAndDeadlineTimeouts(Now, effects);
+        _readQueue.HandleBarrierAndDeadlineTimeouts(Now, effects);
         return GetNextStepTime();
     }
 
@@ -324,22 +324,22 @@ internal sealed class ReplicatedLog
         ShouldSendStatus |= !wasKnown && _clusterClock.QuorumTimeMs > 0; // The others take it over at once, whatever their clocks showed when they started.
     }
 
-    private void HandleForwardedCommands(MemberId from, ForwardedCommands forwarded)
+    private void BufferForwardedCommands(MemberId from, ForwardedCommands forwarded)
     {
         if (
             IsLeader
-            && (IsReadyLeader || _bufferedForwards.Count < MaxBufferedForwards)
+            && (IsReadyLeader || _bufferedForwardedCommands.Count < MaxBufferedForwardMessages)
             && Raft.Membership.AllMembers.Contains(from)
         )
         {
-            _bufferedForwards.Add((from, forwarded));
+            _bufferedForwardedCommands.Add((from, forwarded));
         }
 
         // Otherwise the sender learns of the leader by itself, or makes no progress, and sends again.
     }
 
     /// <summary>Decides whether commands go to the log in this turn, and lets those of the other members go.</summary>
-    private void BatchForwardedCommands(MemberEffects effects)
+    private void HoldOrProposeForwardedCommands(MemberEffects effects)
     {
         _isWaitingForGroupCommit = false;
         if (!IsReadyLeader)
@@ -348,18 +348,22 @@ internal sealed class ReplicatedLog
         }
 
         long waiting = _proposalQueue.UnnumberedCount;
-        foreach (var (_, forwarded) in _bufferedForwards)
+        foreach (var (_, forwarded) in _bufferedForwardedCommands)
         {
             waiting += forwarded.Commands.Count;
         }
 
-        if (!CanAcceptCommands || _bufferedForwards.Count >= MaxBufferedForwards)
+        if (!CanAcceptCommands || _bufferedForwardedCommands.Count >= MaxBufferedForwardMessages)
         {
             _groupCommitPolicy = new GroupCommitPolicy(Now); // They are refused, or too many to wait: nobody is held, and the callers are counted anew.
         }
         else
         {
-            _isWaitingForGroupCommit = _groupCommitPolicy.ShouldWait(Now, Raft.LastIndex - Raft.CommitIndex, waiting);
+            _isWaitingForGroupCommit = _groupCommitPolicy.ShouldHoldBatch(
+                Now,
+                Raft.LastIndex - Raft.CommitIndex,
+                waiting
+            );
         }
 
         if (_isWaitingForGroupCommit)
@@ -367,15 +371,15 @@ internal sealed class ReplicatedLog
             return;
         }
 
-        foreach (var (from, forwarded) in _bufferedForwards)
+        foreach (var (from, forwarded) in _bufferedForwardedCommands)
         {
             if (
-                _commandAdmission.AdmitCommands(
+                _commandAdmission.DeduplicateAndPropose(
                     Raft,
                     from,
                     forwarded,
                     _clusterClock.QuorumTimeMs,
-                    _hasFreeSpace ? null : LeaderDiskFullMessage
+                    _hasFreeDiskSpace ? null : LeaderDiskFullMessage
                 ) is
                 { } rejection
             )
@@ -384,11 +388,11 @@ internal sealed class ReplicatedLog
             }
         }
 
-        _bufferedForwards.Clear();
+        _bufferedForwardedCommands.Clear();
     }
 
     /// <summary>Commands that gathered go to the log, if this member leads, or to the leader.</summary>
-    private void SendCommands(MemberEffects effects)
+    private void ProposeOrForwardLocalCommands(MemberEffects effects)
     {
         var leader = Raft.Leader;
         if (leader.IsNone)
@@ -399,20 +403,20 @@ internal sealed class ReplicatedLog
         if (_lastKnownLeader != (Raft.Term, leader))
         {
             _lastKnownLeader = (Raft.Term, leader);
-            _proposalQueue.ResendAll();
+            _proposalQueue.MarkAllForResend();
             _clusterClock.OnLeaderChanged();
             LeaderChangeCount++;
             ShouldSendStatus = true; // The new leader waits to hear how old the cluster is.
         }
 
-        if (leader == _self)
+        if (leader == _selfId)
         {
             ProposeLocalCommands();
             return;
         }
 
-        _bufferedForwards.Clear();
-        _proposalQueue.AssignCommandNumbers(_stepTime.UnixMs);
+        _bufferedForwardedCommands.Clear();
+        _proposalQueue.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
         while (_proposalQueue.TakeUnsentBatch(Now) is { } batch)
         {
             effects.MessagesToSend.Add((leader, batch));
@@ -426,13 +430,13 @@ internal sealed class ReplicatedLog
             return;
         }
 
-        _proposalQueue.AssignCommandNumbers(_stepTime.UnixMs);
+        _proposalQueue.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
         while (_proposalQueue.TakeUnsentBatch(Now) is { } batch)
         {
             if (
-                _commandAdmission.AdmitCommands(
+                _commandAdmission.DeduplicateAndPropose(
                     Raft,
-                    _self,
+                    _selfId,
                     batch,
                     _clusterClock.QuorumTimeMs,
                     rejectionReason: null
@@ -440,7 +444,7 @@ internal sealed class ReplicatedLog
                 { } rejection
             )
             {
-                _proposalQueue.HandleRejection(rejection);
+                _proposalQueue.HandleLeaderRejection(rejection);
                 return;
             }
         }
@@ -448,8 +452,8 @@ internal sealed class ReplicatedLog
 
     private Instant GetNextStepTime()
     {
-        var canSend = !IsLeader && !Raft.Leader.IsNone && _proposalQueue.HasUnsent;
-        var canSubmit = CanAcceptCommands && _proposalQueue.UnnumberedCount + _bufferedForwards.Count > 0;
+        var canSend = !IsLeader && !Raft.Leader.IsNone && _proposalQueue.HasUnsentCommands;
+        var canSubmit = CanAcceptCommands && _proposalQueue.UnnumberedCount + _bufferedForwardedCommands.Count > 0;
         if (canSend || (canSubmit && !_isWaitingForGroupCommit) || _readQueue.CanRequestBarrier(Raft))
         {
             return Now;

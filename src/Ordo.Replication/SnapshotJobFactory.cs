@@ -22,7 +22,7 @@ public sealed class SnapshotJobFactory(
     {
         if (effects.SnapshotToSave is { } snapshot)
         {
-            yield return () => SaveSnapshot(snapshot);
+            yield return () => SaveSnapshotAndReleaseLog(snapshot);
         }
 
         foreach (var part in effects.SnapshotPartsToWrite)
@@ -34,14 +34,14 @@ public sealed class SnapshotJobFactory(
     /// <summary>
     /// The same for those who need a snapshot of this member: beside the others, so that they wait for no long writing.
     /// </summary>
-    public IEnumerable<Action> GetReadJobs(MemberEffects effects)
+    public IEnumerable<Action> GetReadAndScrubJobs(MemberEffects effects)
     {
         if (effects.ShouldScrub && !_isScrubbing) // Behind a disk that is slow they would gather.
         {
             _isScrubbing = true;
             yield return () =>
             {
-                ReadOrReportCorruption(storage.Scrub);
+                ReadOrReportCorruption(storage.ScrubNextBatch);
                 _isScrubbing = false;
             };
         }
@@ -59,7 +59,8 @@ public sealed class SnapshotJobFactory(
 
         if (effects.ShouldOpenSnapshot)
         {
-            yield return () => ReadOrReportCorruption(() => report(new SnapshotOpenedInput(storage.OpenSnapshot())));
+            yield return () =>
+                ReadOrReportCorruption(() => report(new SnapshotOpenedInput(storage.OpenLatestSnapshot())));
         }
     }
 
@@ -74,11 +75,11 @@ public sealed class SnapshotJobFactory(
         }
         catch (CorruptFileException exception)
         {
-            report(new CorruptionInput(exception.Summary));
+            report(new DiskCorruptionFoundInput(exception.MessageWithoutAdvice));
         }
     }
 
-    private void SaveSnapshot(SnapshotToSave snapshot)
+    private void SaveSnapshotAndReleaseLog(SnapshotToSave snapshot)
     {
         try
         {
@@ -99,7 +100,7 @@ public sealed class SnapshotJobFactory(
         OrdoState? state;
         try
         {
-            if (!storage.TryWriteSnapshotPart(part, out state, stop))
+            if (!storage.TryWriteIncomingSnapshotPart(part, out state, stop))
             {
                 return;
             }

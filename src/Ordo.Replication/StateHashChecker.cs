@@ -12,15 +12,15 @@ namespace Ordo.Replication;
 /// </remarks>
 internal sealed class StateHashChecker
 {
-    private static readonly LogIndex NoPendingCheck = new(long.MaxValue);
+    private static readonly LogIndex NoPendingCheckIndex = new(long.MaxValue);
 
     private readonly Dictionary<MemberId, (LogIndex AppliedIndex, StateHash Hash)> _pendingPeerHashes = [];
     private readonly HashSet<MemberId> _matchingPeers = [];
     private readonly HashSet<MemberId> _mismatchingPeers = [];
-    private LogIndex _nextCheckIndex = NoPendingCheck;
+    private LogIndex _nextCheckIndex = NoPendingCheckIndex;
 
     /// <summary>How many members are heard here: those who vote, or all where none does.</summary>
-    public required int MemberCount { get; set; }
+    public required int ParticipatingMemberCount { get; set; }
 
     public void HandlePeerHash(MemberId from, LogIndex peerIndex, StateHash hash, LogIndex localIndex, OrdoState state)
     {
@@ -31,7 +31,7 @@ internal sealed class StateHashChecker
         }
         else if (peerIndex == localIndex)
         {
-            CompareHash(from, hash, localIndex, state);
+            CompareHashAndThrowIfDiverged(from, hash, localIndex, state);
         }
     }
 
@@ -50,7 +50,7 @@ internal sealed class StateHashChecker
             return;
         }
 
-        _nextCheckIndex = NoPendingCheck;
+        _nextCheckIndex = NoPendingCheckIndex;
         foreach (var (from, (peerIndex, hash)) in _pendingPeerHashes)
         {
             if (peerIndex > localIndex)
@@ -62,7 +62,7 @@ internal sealed class StateHashChecker
             _pendingPeerHashes.Remove(from);
             if (peerIndex == localIndex)
             {
-                CompareHash(from, hash, localIndex, state);
+                CompareHashAndThrowIfDiverged(from, hash, localIndex, state);
             }
         }
     }
@@ -70,7 +70,7 @@ internal sealed class StateHashChecker
     /// <summary>
     /// Who is told a difference twice has heard everybody else meanwhile, and goes on only with a majority that agrees.
     /// </summary>
-    private void CompareHash(MemberId from, StateHash hash, LogIndex localIndex, OrdoState state)
+    private void CompareHashAndThrowIfDiverged(MemberId from, StateHash hash, LogIndex localIndex, OrdoState state)
     {
         if (hash == state.Hash)
         {
@@ -80,7 +80,7 @@ internal sealed class StateHashChecker
         }
 
         _matchingPeers.Remove(from);
-        if (!_mismatchingPeers.Add(from) && 2 * (1 + _matchingPeers.Count) <= MemberCount)
+        if (!_mismatchingPeers.Add(from) && 2 * (1 + _matchingPeers.Count) <= ParticipatingMemberCount)
         {
             throw new StateCorruptException(
                 $"After entry {localIndex} the state of this member is not that of member {string.Join(" and ", _mismatchingPeers.Select(member => member.Value).Order())}, and no majority is known to agree with it. "

@@ -12,7 +12,7 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
     private readonly ulong _uploadId = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
     private readonly byte[] _buffer = new byte[TopicRules.MaxCheckpointPartBytes];
     private int _bufferedBytes;
-    private int _partCount;
+    private int _submittedPartCount;
 
     public async Task<CommandOutcome> AppendAsync(ReadOnlyMemory<byte> data)
     {
@@ -35,7 +35,7 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
     /// <summary>Makes what was added the state that stands for all messages up to an offset.</summary>
     public async Task<CommandOutcome> CommitAsync(long offset, ulong topicId)
     {
-        if (_bufferedBytes > 0 || _partCount == 0)
+        if (_bufferedBytes > 0 || _submittedPartCount == 0)
         {
             var last = await SubmitPartAsync();
             if (!IsSuccess(last))
@@ -46,7 +46,7 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
 
         return await member.SubmitAsync(
             principal,
-            new SealCheckpointCommand(topic, _uploadId, _partCount, offset, topicId),
+            new SealCheckpointCommand(topic, _uploadId, _submittedPartCount, offset, topicId),
             session: null,
             deadline
         );
@@ -57,8 +57,13 @@ internal sealed class CheckpointUpload(MemberHost member, Principal principal, s
 
     private async Task<CommandOutcome> SubmitPartAsync()
     {
-        var part = new CheckpointPartCommand(topic, _uploadId, _partCount, _buffer.AsMemory(0, _bufferedBytes));
-        (_bufferedBytes, _partCount) = (0, _partCount + 1);
+        var part = new CheckpointPartCommand(
+            topic,
+            _uploadId,
+            _submittedPartCount,
+            _buffer.AsMemory(0, _bufferedBytes)
+        );
+        (_bufferedBytes, _submittedPartCount) = (0, _submittedPartCount + 1);
         return await member.SubmitAsync(principal, part, session: null, deadline);
     }
 }

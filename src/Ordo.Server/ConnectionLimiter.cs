@@ -18,17 +18,17 @@ internal sealed partial class ConnectionLimiter(
 
     private int _openCount;
     private long _rejectedCount;
-    private long _nextWarningMs = long.MinValue;
+    private long _nextWarningAtMs = long.MinValue;
 
     public long RejectedCount => Interlocked.Read(ref _rejectedCount);
 
     public void RecordRejection()
     {
         var rejectedCount = Interlocked.Increment(ref _rejectedCount);
-        var (nowMs, dueMs) = ((long)time.GetElapsedTime(0).TotalMilliseconds, Interlocked.Read(ref _nextWarningMs));
+        var (nowMs, dueMs) = ((long)time.GetElapsedTime(0).TotalMilliseconds, Interlocked.Read(ref _nextWarningAtMs));
         if (
             nowMs >= dueMs
-            && Interlocked.CompareExchange(ref _nextWarningMs, nowMs + (long)WarningInterval.TotalMilliseconds, dueMs)
+            && Interlocked.CompareExchange(ref _nextWarningAtMs, nowMs + (long)WarningInterval.TotalMilliseconds, dueMs)
                 == dueMs
         )
         {

@@ -17,7 +17,7 @@ internal sealed partial class ConnectionLimits : IDisposable
     private const int HeapBytesPerConnection = 512 * 1024;
 
     private const int MaxPeerConnections = 1024; // Every member dials one; more come from members that dial again, or from strangers.
-    private const int MinPendingConnections = 64; // A port with few connections takes a burst of new ones, which say nothing for a moment.
+    private const int MinPendingConnectionLimit = 64; // A port with few connections takes a burst of new ones, which say nothing for a moment.
 
     private static readonly Lock MemberCountLock = new();
     private static int _inProcessMemberCount;
@@ -29,16 +29,16 @@ internal sealed partial class ConnectionLimits : IDisposable
         budget.EnsureSufficient();
         var log = loggerFactory.CreateLogger<ConnectionLimiter>();
         if (
-            RegisterMember()
+            RegisterMemberAndCheckIfAlone()
             && budget.GetMaxApiConnections(memberCount: 1) is var available
             && available < options.MaxConnections
         )
         {
-            LogConnectionLimitLowered(log, budget.Limit, available, options.MaxConnections);
+            LogConnectionLimitLowered(log, budget.OpenFileLimit, available, options.MaxConnections);
         }
 
         var maxConnections = (int)
-            Math.Clamp(options.EffectiveMemoryBytes / HeapBytesPerConnection, MinPendingConnections, int.MaxValue);
+            Math.Clamp(options.EffectiveMemoryBytes / HeapBytesPerConnection, MinPendingConnectionLimit, int.MaxValue);
         maxConnections = Math.Min(maxConnections, options.MaxConnections);
         ApiLimiter = new ConnectionLimiter(
             "API",
@@ -49,7 +49,7 @@ internal sealed partial class ConnectionLimits : IDisposable
         );
         PendingConnectionLimiter = new ConnectionLimiter(
             "API",
-            () => Math.Max(MinPendingConnections, GetMaxApiConnections() / 2),
+            () => Math.Max(MinPendingConnectionLimit, GetMaxApiConnections() / 2),
             "Something connects and sends nothing.",
             log,
             TimeProvider.System,
@@ -88,7 +88,7 @@ internal sealed partial class ConnectionLimits : IDisposable
     }
 
     /// <summary>Counts the member in; true when it is the only one.</summary>
-    private static bool RegisterMember()
+    private static bool RegisterMemberAndCheckIfAlone()
     {
         lock (MemberCountLock)
         {

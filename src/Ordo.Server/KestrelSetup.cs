@@ -30,20 +30,20 @@ internal static class KestrelSetup
         kestrel.AddServerHeader = false;
         kestrel.AllowAlternateSchemes = true; // A proxy that terminates TLS sends ":scheme: https" over cleartext.
         ConfigureLimits(kestrel.Limits, options);
-        if (options.Self.ApiPort > 0)
+        if (options.SelfMemberEntry.ApiPort > 0)
         {
             apiPort.Listen(
                 kestrel,
-                new IPEndPoint(address, options.Self.ApiPort),
+                new IPEndPoint(address, options.SelfMemberEntry.ApiPort),
                 certificate?.CreateHandshakeOptions()
             );
         }
 
-        if (options.Self.PeerPort > 0)
+        if (options.SelfMemberEntry.PeerPort > 0)
         {
             ListenToPeers(
                 kestrel,
-                new ConnectionLimitedEndPoint(address, options.Self.PeerPort, peerLimiter),
+                new ConnectionLimitedEndPoint(address, options.SelfMemberEntry.PeerPort, peerLimiter),
                 host,
                 certificate is { HasCa: true } ? certificate : null
             );
@@ -57,7 +57,7 @@ internal static class KestrelSetup
         KestrelServerOptions kestrel,
         ConnectionLimitedEndPoint port,
         MemberHost host,
-        ServerCertificate? certificate
+        ReloadingCertificateProvider? certificate
     )
     {
         if (certificate is null)
@@ -66,7 +66,7 @@ internal static class KestrelSetup
             return;
         }
 
-        var tlsHandoff = new Http2HandoffEndPoint(port);
+        var tlsHandoff = new ConnectionHandoffEndPoint(port);
         kestrel.Listen(tlsHandoff, listen =>
         {
             listen.UseHttps(certificate.CreateHandshakeOptions(membersOnly: true));
@@ -76,7 +76,7 @@ internal static class KestrelSetup
             listen.Run(async connection =>
                 await (
                     await ProtocolDetector.IsTlsAsync(connection)
-                        ? tlsHandoff.HandOffAsync(connection)
+                        ? tlsHandoff.HandOffAndWaitForCloseAsync(connection)
                         : ServePeerAsync(connection, host)
                 )
             )
@@ -86,7 +86,7 @@ internal static class KestrelSetup
     /// <summary>The address to listen at: the one of the option <c>listen</c>, or the member's own.</summary>
     public static IPAddress ResolveListenAddress(OrdoMemberOptions options)
     {
-        var name = options.ListenAddress.Length > 0 ? options.ListenAddress : options.Self.Address;
+        var name = options.ListenAddress.Length > 0 ? options.ListenAddress : options.SelfMemberEntry.Address;
         if (name == "*")
         {
             return IPAddress.Any;
@@ -101,7 +101,7 @@ internal static class KestrelSetup
         catch (SocketException failure)
         {
             throw new ServerStartException(
-                $"{GetAddressSettingName(options)} is '{name}', and no address of that name was found; allowed: an IP address, a host name, or * for all.",
+                $"{GetListenAddressSettingName(options)} is '{name}', and no address of that name was found; allowed: an IP address, a host name, or * for all.",
                 failure
             );
         }
@@ -127,15 +127,15 @@ internal static class KestrelSetup
                 address
             ),
             SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => new ServerStartException(
-                $"{GetAddressSettingName(options)} is {address}, which is no address of this machine. Give member {options.MemberId} one that is: --set listen=ADDRESS, or * for all.",
+                $"{GetListenAddressSettingName(options)} is {address}, which is no address of this machine. Give member {options.MemberId} one that is: --set listen=ADDRESS, or * for all.",
                 failure
             ),
             SocketException { SocketErrorCode: SocketError.AccessDenied } => new ServerStartException(
-                $"Ports {options.Self.ApiPort} and {options.Self.PeerPort} of {address} may not be listened on by this user. Give member {options.MemberId} ports from 1024 on in its configuration.",
+                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} may not be listened on by this user. Give member {options.MemberId} ports from 1024 on in its configuration.",
                 failure
             ),
             _ => new ServerStartException(
-                $"Ports {options.Self.ApiPort} and {options.Self.PeerPort} of {address} cannot be listened on: {failure.Message}",
+                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} cannot be listened on: {failure.Message}",
                 failure
             ),
         };
@@ -162,9 +162,9 @@ internal static class KestrelSetup
         IPAddress address
     )
     {
-        var (key, port) = failure.Message.Contains($":{options.Self.PeerPort}:", StringComparison.Ordinal)
-            ? ("peerPort", options.Self.PeerPort)
-            : ("apiPort", options.Self.ApiPort);
+        var (key, port) = failure.Message.Contains($":{options.SelfMemberEntry.PeerPort}:", StringComparison.Ordinal)
+            ? ("peerPort", options.SelfMemberEntry.PeerPort)
+            : ("apiPort", options.SelfMemberEntry.ApiPort);
         return new ServerStartException(
             $"Port {port} of {address} is taken. Stop what listens there, or give member {options.MemberId} another {key} in its configuration.",
             failure
@@ -172,7 +172,7 @@ internal static class KestrelSetup
     }
 
     /// <summary>Which option the address to listen at comes from.</summary>
-    private static string GetAddressSettingName(OrdoMemberOptions options) =>
+    private static string GetListenAddressSettingName(OrdoMemberOptions options) =>
         options.ListenAddress.Length > 0 ? "listen" : "address";
 
     private static async Task ServePeerAsync(ConnectionContext connection, MemberHost host)

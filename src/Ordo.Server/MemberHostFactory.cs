@@ -37,7 +37,7 @@ internal static class MemberHostFactory
             AllowsBootstrap = options.Bootstrap,
             ClusterName = options.ClusterName,
             HasFirstAdmin = options.FirstAdminToken.Length > 0,
-            SettingPrefix = options.SettingPrefix,
+            SettingPrefix = options.SettingNamePrefixInMessages,
             BackendFactory =
                 options.LogBackendName == "etcd"
                     ? EtcdBackend.CreateFactory(options.EtcdOptions, options.Bootstrap)

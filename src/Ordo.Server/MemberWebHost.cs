@@ -31,7 +31,7 @@ internal sealed class MemberWebHost(
     ILogger log
 ) : IAsyncDisposable
 {
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1); // For open connections to end by themselves.
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1); // For open connections to end by themselves.
 
     private readonly IHostApplicationLifetime _lifetime = webApp.Lifetime; // Kept, since a disposed app gives it no more.
 
@@ -77,7 +77,7 @@ internal sealed class MemberWebHost(
             sockets.MaxReadBufferSize = ConnectionLimits.ReadAheadBytes;
         });
         MultiProtocolPort.AddServices(builder.Services);
-        GrpcServices.AddServices(builder.Services, host, options);
+        GrpcServiceRegistration.AddServices(builder.Services, host, options);
         RegisterMetrics(portLimits, apiPort, options.Certificate, host.Metrics.Meter);
         TelemetrySetup.AddServices(builder, host.Metrics.Meter, options, otlpEndpoint);
         configure(builder.WebHost);
@@ -111,7 +111,7 @@ internal sealed class MemberWebHost(
             throw KestrelSetup.CreateBindException(failure, options, address);
         }
 
-        StartupSecurity.CheckNetworkExposure(host, options, address, log);
+        StartupSecurity.RejectOrWarnIfInsecurelyExposed(host, options, address, log);
     }
 
     /// <summary>
@@ -121,14 +121,14 @@ internal sealed class MemberWebHost(
 
     public async Task StopAsync()
     {
-        using var timeoutSource = new CancellationTokenSource(CloseTimeout);
+        using var timeoutSource = new CancellationTokenSource(ShutdownTimeout);
         await webApp.StopAsync(timeoutSource.Token);
     }
 
     public async ValueTask DisposeAsync()
     {
         // The last figures go to a collector, if there is one, which holds up no stop when it does not answer.
-        await Task.WhenAny(Task.Run(async () => await webApp.DisposeAsync()), Task.Delay(CloseTimeout));
+        await Task.WhenAny(Task.Run(async () => await webApp.DisposeAsync()), Task.Delay(ShutdownTimeout));
         history.Dispose();
         limits.Dispose();
     }
@@ -136,7 +136,7 @@ internal sealed class MemberWebHost(
     private static void RegisterMetrics(
         ConnectionLimits limits,
         MultiProtocolPort apiPort,
-        ServerCertificate? certificate,
+        ReloadingCertificateProvider? certificate,
         Meter meter
     )
     {
@@ -144,7 +144,7 @@ internal sealed class MemberWebHost(
         {
             meter.CreateObservableGauge(
                 "ordo.certificate.expiry",
-                () => certificate.Current.ExpiresAt.ToUnixTimeSeconds(),
+                () => certificate.Current.OwnCertificateExpiresAt.ToUnixTimeSeconds(),
                 "s",
                 "When the certificate of the member expires, in Unix seconds."
             );
@@ -157,7 +157,7 @@ internal sealed class MemberWebHost(
         );
         meter.CreateObservableCounter(
             "ordo.connections.timed_out",
-            () => apiPort.DetectionTimeoutCount,
+            () => apiPort.ProtocolDetectionTimeoutCount,
             description: "Connections to the API port closed because they did not begin to speak in time."
         );
     }
@@ -166,8 +166,8 @@ internal sealed class MemberWebHost(
     {
         var frontEnd = new HttpFrontEnd(host, options.RequestDeadline, options.MaxBodyBytes);
         SlowClientGuard.Use(app, TimeProvider.System);
-        OptionsRequestMiddleware.Use(app);
-        HeadRequestMiddleware.UseRouting(app);
+        HttpOptionsHealthCheckMiddleware.Use(app);
+        HeadRequestMiddleware.UseRoutingWithHeadAsGet(app);
         BrowserPolicyMiddleware.Use(app, options);
         var throttle = app.Services.GetRequiredService<AuthenticationThrottle>();
         new AuthenticationMiddleware(host, options.FirstAdminToken, options.RequestDeadline, throttle).Use(app);
@@ -192,7 +192,7 @@ internal sealed class MemberWebHost(
         new HealthEndpoints(frontEnd).Map(app);
         MetricsEndpoint.Map(app);
         StatusPage.MapEndpoints(app);
-        GrpcServices.MapEndpoints(app);
+        GrpcServiceRegistration.MapEndpoints(app);
         app.MapOpenApi().AllowUnauthenticated();
     }
 }

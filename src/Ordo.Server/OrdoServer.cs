@@ -22,12 +22,12 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// <summary>
     /// Completes when the member takes requests, though a leader may be unknown still; never, if it ends before.
     /// </summary>
-    public Task Started => _memberHost.Started;
+    public Task MemberStartedTask => _memberHost.StartupFinishedTask;
 
     /// <summary>
     /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
     /// </summary>
-    public Task<string?> Stopped => _memberHost.Stopped;
+    public Task<string?> MemberStopReasonTask => _memberHost.StopReasonTask;
 
     /// <summary>
     /// Opens the member's directory and prepares the ports; nothing listens before <see cref="StartAsync"/>.
@@ -46,7 +46,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     )
     {
         var address = KestrelSetup.ResolveListenAddress(options);
-        options = options with { Certificate = ServerCertificate.Load(options.TlsFiles, loggerFactory) };
+        options = options with { Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory) };
         var host = MemberHostFactory.Open(options, loggerFactory);
         try
         {

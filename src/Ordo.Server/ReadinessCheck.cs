@@ -20,7 +20,7 @@ internal static class ReadinessCheck
         var barrier = await host.ReadAsync(_ => true, local: false, timeout);
         if (barrier.Failure is not { } failure)
         {
-            return host.FirstAdminCreated.IsCompleted ? null : NoFirstAdminMessage;
+            return host.FirstAdminCreatedTask.IsCompleted ? null : NoFirstAdminMessage;
         }
 
         return Stopwatch.GetElapsedTime(startedAt) + ClockResolution < timeout

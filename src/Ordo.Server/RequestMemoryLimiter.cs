@@ -14,9 +14,9 @@ namespace Ordo.Server;
 internal sealed class RequestMemoryLimiter(long maxBytes)
 {
     /// <summary>A body up to this size uses less memory than its connection, so it needs no reservation.</summary>
-    public const int SmallBodyBytes = 16 * 1024;
+    public const int MaxBytesWithoutReservation = 16 * 1024;
 
-    public static readonly HttpProblem BusyProblem = HttpProblem.Unavailable(
+    public static readonly HttpProblem MemoryLimitReachedProblem = HttpProblem.Unavailable(
         "unavailable",
         "Busy: too many large requests are in progress at this member. Retry after a moment."
     );
@@ -24,13 +24,13 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<ulong, long> _bytesByUser = [];
+    private readonly Dictionary<ulong, long> _reservedBytesByUserId = [];
     private long _reservedBytes;
 
     /// <summary>Reserves memory until the request ends. Returns the error if there is not enough.</summary>
-    public static HttpProblem? Reserve(HttpContext context, long bytes)
+    public static HttpProblem? ReserveUntilRequestEnds(HttpContext context, long bytes)
     {
-        if (bytes <= SmallBodyBytes)
+        if (bytes <= MaxBytesWithoutReservation)
         {
             return null;
         }
@@ -38,7 +38,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
         var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
         if (memory.TryReserve(Caller.FromHttpContext(context).User, bytes) is not { } reservation)
         {
-            return BusyProblem;
+            return MemoryLimitReachedProblem;
         }
 
         context.Response.RegisterForDispose(reservation);
@@ -47,13 +47,13 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
 
     /// <summary>Reserves memory for one page of a stream, and waits until there is enough.</summary>
     /// <returns>The reservation, to be disposed once the page is sent, or null if the page is small.</returns>
-    public static async ValueTask<IDisposable?> ReserveAsync(
+    public static async ValueTask<IDisposable?> WaitAndReserveAsync(
         HttpContext context,
         long bytes,
         CancellationToken cancellation
     )
     {
-        if (bytes <= SmallBodyBytes)
+        if (bytes <= MaxBytesWithoutReservation)
         {
             return null;
         }
@@ -79,14 +79,14 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
         lock (_lock)
         {
             // A user's first request is exempt from the share, which could be smaller than one message.
-            var userBytes = _bytesByUser.GetValueOrDefault(userId);
+            var userBytes = _reservedBytesByUserId.GetValueOrDefault(userId);
             if (_reservedBytes + bytes > maxBytes || (userBytes > 0 && userBytes + bytes > userLimit))
             {
                 return null;
             }
 
             _reservedBytes += bytes;
-            _bytesByUser[userId] = userBytes + bytes;
+            _reservedBytesByUserId[userId] = userBytes + bytes;
             return new Reservation(this, userId, bytes);
         }
     }
@@ -96,10 +96,10 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
         lock (_lock)
         {
             _reservedBytes -= bytes;
-            _bytesByUser[userId] -= bytes;
-            if (_bytesByUser[userId] == 0)
+            _reservedBytesByUserId[userId] -= bytes;
+            if (_reservedBytesByUserId[userId] == 0)
             {
-                _bytesByUser.Remove(userId);
+                _reservedBytesByUserId.Remove(userId);
             }
         }
     }

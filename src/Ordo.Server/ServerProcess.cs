@@ -17,7 +17,7 @@ internal sealed record ListenAddresses(int MemberId, string ApiAddress, string P
 internal static class ServerProcess
 {
     /// <summary>How long the line that says where it listens waits: a start that fails at once says only why.</summary>
-    private static readonly TimeSpan StartupReportTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxWaitBeforeReportingAddresses = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs a member until SIGTERM, SIGHUP, Ctrl-C or <paramref name="stop"/>.</summary>
     /// <param name="options">The configuration of the member.</param>
@@ -60,9 +60,9 @@ internal static class ServerProcess
             await server.StartAsync(CancellationToken.None); // A start is short; the stop follows it.
             await ReportListenAddressesAsync(options, server, onListening);
 
-            await Task.WhenAny(stopRequested.Task, server.Stopped);
+            await Task.WhenAny(stopRequested.Task, server.MemberStopReasonTask);
             await server.StopAsync();
-            return await server.Stopped;
+            return await server.MemberStopReasonTask;
         }
         catch (ServerStartException failure)
         {
@@ -81,17 +81,26 @@ internal static class ServerProcess
         Action<ListenAddresses> onListening
     )
     {
-        await Task.WhenAny(server.Started, server.Stopped, Task.Delay(StartupReportTimeout));
-        if (!server.Stopped.IsCompleted)
+        await Task.WhenAny(
+            server.MemberStartedTask,
+            server.MemberStopReasonTask,
+            Task.Delay(MaxWaitBeforeReportingAddresses)
+        );
+        if (!server.MemberStopReasonTask.IsCompleted)
         {
             var host = KestrelSetup.FormatHost(
-                options.ListenAddress.Length > 0 ? options.Self with { Address = options.ListenAddress } : options.Self
+                options.ListenAddress.Length > 0
+                    ? options.SelfMemberEntry with
+                    {
+                        Address = options.ListenAddress,
+                    }
+                    : options.SelfMemberEntry
             );
             onListening(
                 new ListenAddresses(
                     options.MemberId,
-                    $"{host}:{options.Self.ApiPort}",
-                    $"{host}:{options.Self.PeerPort}"
+                    $"{host}:{options.SelfMemberEntry.ApiPort}",
+                    $"{host}:{options.SelfMemberEntry.PeerPort}"
                 )
             );
         }

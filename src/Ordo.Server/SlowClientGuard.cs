@@ -17,7 +17,7 @@ internal static class SlowClientGuard
     /// </summary>
     public static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(30);
 
-    private const int SmallResponseBytes = 4096; // Such an answer costs no more than the request that is kept with it, and has no time.
+    private const int MaxBytesWithoutFlushTimeout = 4096; // Such an answer costs no more than the request that is kept with it, and has no time.
     private static readonly MinDataRate MinResponseRate = new(
         bytesPerSecond: 240,
         gracePeriod: TimeSpan.FromSeconds(5)
@@ -53,7 +53,7 @@ internal static class SlowClientGuard
     /// <returns>
     /// False when the reader is gone or took longer than <see cref="FlushTimeout"/>: then the answer is cut off.
     /// </returns>
-    public static async ValueTask<bool> TryFlushAsync(HttpContext context, TimeProvider time)
+    public static async ValueTask<bool> FlushOrAbortOnTimeoutAsync(HttpContext context, TimeProvider time)
     {
         using var timeoutSource = new CancellationTokenSource(FlushTimeout, time);
         try
@@ -71,9 +71,9 @@ internal static class SlowClientGuard
     private static async Task InvokeWithFlushTimeoutAsync(HttpContext context, RequestDelegate next, TimeProvider time)
     {
         await next(context);
-        if (context.Response.BodyWriter.UnflushedBytes > SmallResponseBytes)
+        if (context.Response.BodyWriter.UnflushedBytes > MaxBytesWithoutFlushTimeout)
         {
-            await TryFlushAsync(context, time);
+            await FlushOrAbortOnTimeoutAsync(context, time);
         }
     }
 }

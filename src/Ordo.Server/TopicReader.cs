@@ -22,10 +22,10 @@ internal sealed class TopicReader(
     public bool WaitsForTopicCreation { get; init; }
 
     private TopicCursor _nextCursor = from;
-    private bool _hasRead = hasRead;
+    private bool _hasDoneFirstRead = hasRead;
 
     /// <summary>The next messages, as soon as there are some; or why there will be none.</summary>
-    public async Task<ReadOutcome<TopicPage>> ReadNextPageAsync(
+    public async Task<ReadOutcome<TopicPage>> WaitForNextPageAsync(
         CancellationToken cancellation,
         int limit = TopicTable.MaxPageMessages
     )
@@ -35,13 +35,13 @@ internal sealed class TopicReader(
         var outcome = await member.WaitForValueAsync(
             topic,
             state => ReadPage(state.Topics, limit),
-            local: _hasRead,
+            local: _hasDoneFirstRead,
             deadline,
             cancellation
         );
         if (outcome.Value is { } page)
         {
-            (_nextCursor, _hasRead) = (page.NextCursor, true);
+            (_nextCursor, _hasDoneFirstRead) = (page.NextCursor, true);
         }
 
         return outcome;
@@ -51,7 +51,7 @@ internal sealed class TopicReader(
     private TopicPage? ReadPage(TopicTable topics, int limit)
     {
         _nextCursor = topics.BindCursorToTopicId(topic, _nextCursor);
-        return WaitsForTopicCreation && _nextCursor.IsStartOfAnyTopic
+        return WaitsForTopicCreation && _nextCursor.IsAtStartWithoutTopicId
             ? null
             : topics.ReadPage(topic, _nextCursor, limit);
     }

@@ -39,5 +39,5 @@ public sealed class MalformedCommandException(ulong position, int length)
         $"The entry of {length} bytes after position {position} is no valid command; the log is damaged or of a newer version."
     )
 {
-    public ulong Position { get; } = position;
+    public ulong LastAppliedPosition { get; } = position;
 }

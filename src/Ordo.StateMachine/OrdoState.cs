@@ -11,11 +11,11 @@ namespace Ordo.StateMachine;
 /// the commands mean stands in the folder of their feature.</remarks>
 public sealed class OrdoState
 {
-    private readonly ContentHash _contentHash = new();
+    private readonly IncrementalStateHash _contentHash = new();
     private readonly ByteWriter _scratch = new();
-    private readonly CommandDeduplicationTable _commandDeduplication;
+    private readonly CommandDeduplicationTable _commandDeduplicationTable;
     private readonly IdempotencyKeyStore _idempotencyKeys;
-    private readonly IStateFeature[] _featureModules; // By the kinds of their commands.
+    private readonly IStateMachineModule[] _featureModules; // By the kinds of their commands.
     private ApplyProgressRow _applyProgress;
     private ClusterConfigurationRow? _clusterConfiguration;
 
@@ -24,7 +24,7 @@ public sealed class OrdoState
 
     internal OrdoState(StateLimits limits)
     {
-        _commandDeduplication = new CommandDeduplicationTable(_contentHash);
+        _commandDeduplicationTable = new CommandDeduplicationTable(_contentHash);
         Quotas = new QuotaTable(_contentHash, limits);
         _idempotencyKeys = new IdempotencyKeyStore(_contentHash, limits, Quotas);
         Sequences = new SequenceTable(_contentHash, limits, Quotas, _idempotencyKeys);
@@ -40,12 +40,12 @@ public sealed class OrdoState
     /// <summary>
     /// How many commands were applied, failed ones included; dropped origins do not count (PROMISES 2).
     /// </summary>
-    public ulong Position => _applyProgress.Position;
+    public ulong Position => _applyProgress.LastAppliedPosition;
 
     /// <summary>The ordered time: the highest time stamp applied, in unix milliseconds.</summary>
     public long ClusterTimeMs => _applyProgress.ClusterTimeMs;
 
-    public StateHash Hash => new(_contentHash.Value, _applyProgress.ChainHash);
+    public StateHash Hash => new(_contentHash.Value, _applyProgress.ResultChainHash);
 
     public SequenceTable Sequences { get; }
 
@@ -68,7 +68,7 @@ public sealed class OrdoState
     public HashSet<string> ChangedTopicNames { get; } = [];
 
     /// <summary>How many keys are held, those included that have expired and are not swept yet.</summary>
-    public int IdempotencyKeyCount => _idempotencyKeys.Count;
+    public int IdempotencyKeyCount => _idempotencyKeys.TotalKeyCount;
 
     /// <summary>Applies one delivered command. What it changes depends on the state and these bytes alone.</summary>
     /// <exception cref="MalformedCommandException">
@@ -81,15 +81,15 @@ public sealed class OrdoState
             throw new MalformedCommandException(Position, envelope.Length);
         }
 
-        var outcome = _commandDeduplication.ClassifyCommand(command.Header.Origin);
+        var outcome = _commandDeduplicationTable.CheckForDuplicateOrOutOfOrder(command.Header.Origin);
         if (outcome != ApplyOutcome.Applied)
         {
             return new ApplyResult(outcome, command.Header.Origin, default, IssuedIdCount: 0, PublishedMessageCount: 0);
         }
 
-        _commandDeduplication.RecordApplied(command.Header.Origin);
+        _commandDeduplicationTable.RecordApplied(command.Header.Origin);
         var context = new CommandContext(
-            _applyProgress.Position + 1,
+            _applyProgress.LastAppliedPosition + 1,
             Math.Max(_applyProgress.ClusterTimeMs, command.Header.ClusterTimeMs)
         );
         _idempotencyKeys.RemoveExpired(context.ClusterTimeMs);
@@ -99,9 +99,9 @@ public sealed class OrdoState
         }
 
         var result = AuthorizeAndExecute(command, context);
-        _contentHash.Replace(
+        _contentHash.ReplaceRecordAndUpdateHash(
             ref _applyProgress,
-            new ApplyProgressRow(context.Position, context.ClusterTimeMs, ComputeChainHash(result))
+            new ApplyProgressRow(context.LogPosition, context.ClusterTimeMs, ComputeResultChainHash(result))
         );
         var isNew = result is { Status: CommandStatus.Ok, IsReplayed: false };
         var idCount =
@@ -118,14 +118,14 @@ public sealed class OrdoState
     /// </summary>
     public void ApplyClusterConfiguration(ReadOnlySpan<byte> configuration)
     {
-        ClusterFeatureLevel.Raise(FeatureLevel.MembershipChanges);
+        ClusterFeatureLevel.RaiseToAtLeast(FeatureLevel.MembershipChanges);
         SetClusterConfiguration(configuration);
-        _contentHash.Replace(
+        _contentHash.ReplaceRecordAndUpdateHash(
             ref _applyProgress,
             new ApplyProgressRow(
-                _applyProgress.Position + 1,
+                _applyProgress.LastAppliedPosition + 1,
                 _applyProgress.ClusterTimeMs,
-                ComputeChainHash(CommandResult.FromStatus(CommandStatus.Ok))
+                ComputeResultChainHash(CommandResult.FromStatus(CommandStatus.Ok))
             )
         );
     }
@@ -138,17 +138,23 @@ public sealed class OrdoState
     /// <param name="nowMs">
     /// The time of the restore, in unix milliseconds: another one of the same backup begins elsewhere.
     /// </param>
-    public void ResetForRestore(ReadOnlySpan<byte> configuration, long nowMs)
+    public void PrepareForRestoredCluster(ReadOnlySpan<byte> configuration, long nowMs)
     {
         const int positionsPerSecond = 1 << 20; // More than a cluster orders. In 2250 it comes to 2^53, which programs without whole numbers know exactly.
         var position = Math.Max((ulong)(nowMs / 1000) * positionsPerSecond, Position + positionsPerSecond);
-        _commandDeduplication.Clear();
+        _commandDeduplicationTable.Clear();
         Sessions.Clear();
         Topics.RegenerateTopicIds(position - (ulong)Topics.Count, nowMs);
         Sequences.FenceAllAfterRestore(ClusterTimeMs);
-        ClusterFeatureLevel.Raise(FeatureLevel.BackupRestores);
+        ClusterFeatureLevel.RaiseToAtLeast(FeatureLevel.BackupRestores);
         SetClusterConfiguration(configuration);
-        _contentHash.Replace(ref _applyProgress, _applyProgress with { Position = position });
+        _contentHash.ReplaceRecordAndUpdateHash(
+            ref _applyProgress,
+            _applyProgress with
+            {
+                LastAppliedPosition = position,
+            }
+        );
     }
 
     /// <summary>
@@ -157,7 +163,7 @@ public sealed class OrdoState
     /// <remarks>This is not a logged command. Call it only on the state of a backup that is being restored.</remarks>
     /// <param name="name">The user name, or null for all names.</param>
     /// <param name="timeMs">The time of the restore, in Unix milliseconds.</param>
-    public void RevokeCertificates(string? name, long timeMs) => AccessControl.RevokeCertificates(name, timeMs);
+    public void RecordUserRevocation(string? name, long timeMs) => AccessControl.RecordUserRevocation(name, timeMs);
 
     /// <summary>
     /// Says from where on sequences go on, before the restored cluster begins. One that is refused changes nothing.
@@ -193,8 +199,8 @@ public sealed class OrdoState
         )
         {
             result = command is IssueNumbersCommand issue
-                ? Registers.RejectIfVoided(issue.RegisterName, response.GetResult(digest))
-                : response.GetResult(digest);
+                ? Registers.RejectIfVoided(issue.RegisterName, response.GetResultIfDigestMatches(digest))
+                : response.GetResultIfDigestMatches(digest);
             return true;
         }
 
@@ -204,7 +210,7 @@ public sealed class OrdoState
     /// <summary>The boot and number of the last command applied of a member; both 0 when there was none.</summary>
     public (ulong Incarnation, ulong Number) GetLastAppliedCommandId(MemberId member)
     {
-        var row = _commandDeduplication.GetLastApplied(member);
+        var row = _commandDeduplicationTable.GetLastApplied(member);
         return (row.Incarnation, row.CommandNumber);
     }
 
@@ -216,7 +222,7 @@ public sealed class OrdoState
         var sections = new List<ISnapshotSection>();
         foreach (var feature in _featureModules)
         {
-            feature.CaptureSnapshot(sections);
+            feature.AddSnapshotSections(sections);
         }
 
         if (_clusterConfiguration is { } configuration)
@@ -224,7 +230,7 @@ public sealed class OrdoState
             sections.Add(new ClusterConfigurationSnapshotSection(configuration));
         }
 
-        return new StateSnapshot(Hash, _applyProgress, _commandDeduplication.CaptureSnapshot(), sections);
+        return new StateSnapshot(Hash, _applyProgress, _commandDeduplicationTable.CaptureSnapshot(), sections);
     }
 
     /// <summary>Takes one record out of an image; false when it does not fit to those before.</summary>
@@ -233,15 +239,15 @@ public sealed class OrdoState
         switch (kind)
         {
             case RecordKind.ApplyProgress:
-                _contentHash.Replace(ref _applyProgress, ApplyProgressRow.Read(ref fields));
+                _contentHash.ReplaceRecordAndUpdateHash(ref _applyProgress, ApplyProgressRow.Read(ref fields));
                 return true;
-            case RecordKind.Origin:
+            case RecordKind.LastAppliedCommand:
                 return LastAppliedCommandRow.Read(ref fields) is var origin
                     && !fields.HasFailed
-                    && _commandDeduplication.TryLoadSnapshotRecord(origin);
+                    && _commandDeduplicationTable.TryLoadSnapshotRecord(origin);
             case RecordKind.ClusterConfiguration:
                 var isFirst = _clusterConfiguration is null;
-                SetClusterConfiguration(fields.ReadBytes(fields.Remaining));
+                SetClusterConfiguration(fields.ReadBytes(fields.RemainingBytes));
                 return isFirst;
             default:
                 foreach (var feature in _featureModules)
@@ -307,8 +313,8 @@ public sealed class OrdoState
         CommandContext context
     )
     {
-        var digest = StoredResponse.ComputeDigest(command.Body);
-        if (Sessions.AdmitRequest(request, digest, context, out var earlierResult) is not { } sessionRequestId)
+        var digest = StoredResponse.ComputeRequestDigest(command.Body);
+        if (Sessions.AdmitOrReplayRequest(request, digest, context, out var earlierResult) is not { } sessionRequestId)
         {
             return command.Kind == CommandKind.IssueNumbers
                 ? Registers.RejectIfVoided(((IssueNumbersCommand)command.ToCommand()).RegisterName, earlierResult)
@@ -344,28 +350,28 @@ public sealed class OrdoState
     {
         _scratch.Clear();
         command.WriteTo(_scratch);
-        return StoredResponse.ComputeDigest(_scratch.WrittenSpan);
+        return StoredResponse.ComputeRequestDigest(_scratch.WrittenSpan);
     }
 
     /// <summary>
     /// The next link of the chain: the one before, this result, and the content that the command left.
     /// </summary>
-    private ulong ComputeChainHash(in CommandResult result)
+    private ulong ComputeResultChainHash(in CommandResult result)
     {
         _scratch.Clear();
         result.WriteTo(_scratch);
         _scratch.WriteUInt64(_contentHash.Value);
-        return Hash64.Compute(_scratch.WrittenSpan, _applyProgress.ChainHash);
+        return Hash64.Compute(_scratch.WrittenSpan, _applyProgress.ResultChainHash);
     }
 }
 
 /// <summary>
 /// What two members compare at the same position: what they hold, and the chain over all results so far.
 /// </summary>
-public readonly record struct StateHash(ulong ContentHash, ulong ChainHash)
+public readonly record struct StateHash(ulong ContentHash, ulong ResultChainHash)
 {
     public override string ToString() =>
         ContentHash.ToString("x16", CultureInfo.InvariantCulture)
         + "-"
-        + ChainHash.ToString("x16", CultureInfo.InvariantCulture);
+        + ResultChainHash.ToString("x16", CultureInfo.InvariantCulture);
 }

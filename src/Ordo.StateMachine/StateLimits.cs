@@ -19,7 +19,7 @@ public sealed record StateLimits
     public int MaxIdempotencyKeys { get; init; } = 1_000_000;
 
     /// <summary>Numbers of all registers together. One with a key of 36 characters takes about 70 bytes.</summary>
-    public int MaxRegisterNumbers { get; init; } = 1_000_000;
+    public int MaxRetainedRegisterNumbers { get; init; } = 1_000_000;
 
     /// <summary>Open sessions at once. An idle session takes about 200 bytes.</summary>
     public int MaxSessions { get; init; } = 65_536;

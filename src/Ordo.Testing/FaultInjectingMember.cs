@@ -26,7 +26,7 @@ internal sealed class FaultInjectingMember(OrdoFaults faults, Func<MemberHost> g
 
     public int Id => MemberId;
 
-    public bool CanRetry => false; // A fault stands for all attempts of a call: it ends with the first one.
+    public bool CanRetryCalls => false; // A fault stands for all attempts of a call: it ends with the first one.
 
     public bool HasStopped => false; // The test may start it again.
 
@@ -36,7 +36,7 @@ internal sealed class FaultInjectingMember(OrdoFaults faults, Func<MemberHost> g
         var fault = command is CheckpointPartCommand or SealCheckpointCommand ? default : faults.DequeueFault();
         if (fault.PausedCall is { } pausedCall)
         {
-            await pausedCall.WaitForResumeAsync();
+            await pausedCall.SignalPausedAndWaitForResumeAsync();
         }
 
         if (faults.IsLeaderLost)

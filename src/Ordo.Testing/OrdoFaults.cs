@@ -113,21 +113,25 @@ public sealed class OrdoFaults
 /// <summary>A call that stops on its way to the member until the test lets it go on.</summary>
 public sealed class PausedCall
 {
-    private readonly TaskCompletionSource _paused = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _resumed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _pausedCompletionSource = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _resumedCompletionSource = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     internal PausedCall() { }
 
     /// <summary>Completes when the call has stopped: it has left its caller, and the member has not seen it.</summary>
-    public Task WhenPaused => _paused.Task;
+    public Task WhenPaused => _pausedCompletionSource.Task;
 
     /// <summary>Lets the call go on, also one that comes later.</summary>
-    public void Resume() => _resumed.TrySetResult();
+    public void Resume() => _resumedCompletionSource.TrySetResult();
 
-    internal Task WaitForResumeAsync()
+    internal Task SignalPausedAndWaitForResumeAsync()
     {
-        _paused.TrySetResult();
-        return _resumed.Task;
+        _pausedCompletionSource.TrySetResult();
+        return _resumedCompletionSource.Task;
     }
 }
 

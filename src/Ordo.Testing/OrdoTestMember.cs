@@ -30,7 +30,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
 
     private OrdoTestMember(OrdoTestOptions options)
     {
-        _timeProvider = options.TimeProvider ?? new TestMemberClock(OrdoTestOptions.DefaultStartTime);
+        _timeProvider = options.TimeProvider ?? new ManualWallClock(OrdoTestOptions.DefaultStartTime);
         Client = InProcessClient.ForTests(new FaultInjectingMember(Faults, () => _host), options.Timeout);
     }
 
@@ -45,7 +45,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public static async Task<OrdoTestMember> StartAsync(OrdoTestOptions? options = null)
     {
-        var member = new OrdoTestMember(OrdoTestOptions.ValidateOrDefault(options));
+        var member = new OrdoTestMember(OrdoTestOptions.GetValidatedOrDefault(options));
         await member.StartHostAsync();
         return member;
     }
@@ -57,7 +57,7 @@ public sealed class OrdoTestMember : IAsyncDisposable
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delta, TimeSpan.Zero);
         var timeProvider =
-            _timeProvider as TestMemberClock
+            _timeProvider as ManualWallClock
             ?? throw new InvalidOperationException(
                 $"This member goes by the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}: move that one."
             );
@@ -102,10 +102,10 @@ public sealed class OrdoTestMember : IAsyncDisposable
     {
         var host = OpenHost(_disk, _timeProvider);
         host.Start();
-        await Task.WhenAny(host.Started, host.Stopped);
-        if (host.Stopped.IsCompleted)
+        await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
+        if (host.StopReasonTask.IsCompleted)
         {
-            throw new InvalidOperationException($"The member does not start: {await host.Stopped}");
+            throw new InvalidOperationException($"The member does not start: {await host.StopReasonTask}");
         }
 
         _host = host;
@@ -113,11 +113,11 @@ public sealed class OrdoTestMember : IAsyncDisposable
 }
 
 /// <summary>A time that stands still until somebody moves it.</summary>
-internal sealed class TestMemberClock(DateTimeOffset start) : TimeProvider
+internal sealed class ManualWallClock(DateTimeOffset start) : TimeProvider
 {
-    private long _ticks;
+    private long _advancedTicks;
 
-    public void Advance(TimeSpan delta) => Interlocked.Add(ref _ticks, delta.Ticks);
+    public void Advance(TimeSpan delta) => Interlocked.Add(ref _advancedTicks, delta.Ticks);
 
-    public override DateTimeOffset GetUtcNow() => start.AddTicks(Interlocked.Read(ref _ticks));
+    public override DateTimeOffset GetUtcNow() => start.AddTicks(Interlocked.Read(ref _advancedTicks));
 }

@@ -22,7 +22,7 @@ public sealed record OrdoTestOptions
     /// <summary>
     /// The options that were given, or the defaults; an <see cref="ArgumentException"/> when one is outside its limits.
     /// </summary>
-    internal static OrdoTestOptions ValidateOrDefault(OrdoTestOptions? options)
+    internal static OrdoTestOptions GetValidatedOrDefault(OrdoTestOptions? options)
     {
         options ??= new OrdoTestOptions();
         return options.Timeout >= TimeSpan.FromMilliseconds(10) && options.Timeout <= TimeSpan.FromMinutes(10)

@@ -26,14 +26,14 @@ public static class OrdoTestServiceCollectionExtensions
     public static IServiceCollection UseOrdoInMemory(this IServiceCollection services, OrdoTestOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(services);
-        var testOptions = OrdoTestOptions.ValidateOrDefault(options);
+        var testOptions = OrdoTestOptions.GetValidatedOrDefault(options);
         services.AddOrdoMember(ConfigureSingleMember);
         services.Replace(
             ServiceDescriptor.Singleton<MemberHostOpener>(
                 (_, _) =>
                     OrdoTestMember.OpenHost(
                         new MemoryDisk(),
-                        testOptions.TimeProvider ?? new TestMemberClock(OrdoTestOptions.DefaultStartTime)
+                        testOptions.TimeProvider ?? new ManualWallClock(OrdoTestOptions.DefaultStartTime)
                     )
             )
         );

@@ -7,7 +7,7 @@ namespace Ordo.Shared;
 /// <summary>Why a request was rejected with status 403.</summary>
 /// <param name="Code">The error code for programs.</param>
 /// <param name="Message">What failed and what to do.</param>
-internal sealed record BrowserRejection(string Code, string Message);
+internal sealed record BrowserRequestRejection(string Code, string Message);
 
 /// <summary>Keeps a foreign web page from using a server through the browser of someone who can reach it.</summary>
 /// <remarks>
@@ -90,7 +90,7 @@ internal sealed class BrowserPolicy
     }
 
     /// <summary>Checks the <c>Host</c> header, and returns null if the request may proceed.</summary>
-    public BrowserRejection? CheckHost(HttpRequest request)
+    public BrowserRequestRejection? CheckHost(HttpRequest request)
     {
         var name = WithoutPort(request.Headers.Host.ToString());
 
@@ -100,7 +100,7 @@ internal sealed class BrowserPolicy
             return null;
         }
 
-        return new BrowserRejection(
+        return new BrowserRequestRejection(
             "host-not-allowed",
             $"The host name '{name}' is not allowed. Connect by IP address, or add the name to {_hostsSettingName}."
         );
@@ -109,7 +109,7 @@ internal sealed class BrowserPolicy
     /// <summary>Checks which page a browser sent the request for, and returns null if it may proceed.</summary>
     /// <param name="request">The request.</param>
     /// <param name="getChangesState">Returns whether this GET or HEAD request has a side effect.</param>
-    public BrowserRejection? CheckOrigin(HttpRequest request, Func<HttpRequest, bool> getChangesState)
+    public BrowserRequestRejection? CheckOrigin(HttpRequest request, Func<HttpRequest, bool> getChangesState)
     {
         // A page can neither set nor remove Sec-Fetch-Site. It comes first because it stays correct behind a proxy
         // that rewrites Host.
@@ -154,7 +154,7 @@ internal sealed class BrowserPolicy
     private bool AllowsOrigin(string origin) =>
         _allowedOrigins.Contains(Wildcard) || _allowedOrigins.Contains(origin, StringComparer.OrdinalIgnoreCase);
 
-    private BrowserRejection CreateCrossOriginRejection(string cause) =>
+    private BrowserRequestRejection CreateCrossOriginRejection(string cause) =>
         new(
             "cross-origin",
             $"{cause}. Cross-origin requests are rejected. To let a page call this server with fetch(), add its "

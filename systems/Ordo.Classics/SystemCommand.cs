@@ -19,7 +19,7 @@ public static class SystemCommand
         new(Name, "Classic distributed systems, for the clients that they have.", $"ordo {Name} sequencer")
         {
             SequencerCliCommand.Create(),
-            PrimaryCliCommand.Create(),
+            PrimaryBackupCliCommand.Create(),
             FilesCliCommand.Create(),
             RaftCliCommand.Create(),
         };

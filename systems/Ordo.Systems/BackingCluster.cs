@@ -14,9 +14,9 @@ namespace Ordo.Systems;
 /// <summary>What a system stands on: a cluster that runs, or a member of its own in this process.</summary>
 public sealed class BackingCluster : IAsyncDisposable
 {
-    private readonly IHost? _embeddedMember;
+    private readonly IHost? _embeddedMemberHost;
 
-    private BackingCluster(IOrdoClient client, IHost? member) => (Client, _embeddedMember) = (client, member);
+    private BackingCluster(IOrdoClient client, IHost? member) => (Client, _embeddedMemberHost) = (client, member);
 
     public IOrdoClient Client { get; }
 
@@ -84,9 +84,9 @@ public sealed class BackingCluster : IAsyncDisposable
 
     /// <summary>Runs what stands on the cluster until it ends, or the member cannot go on.</summary>
     /// <exception cref="CommandException">The member cannot go on; it has told why on standard error.</exception>
-    public async Task RunServiceAsync(Func<CancellationToken, Task> serve, CancellationToken stop)
+    public async Task RunServiceWhileMemberRunsAsync(Func<CancellationToken, Task> serve, CancellationToken stop)
     {
-        var memberStopping = _embeddedMember
+        var memberStopping = _embeddedMemberHost
             ?.Services.GetRequiredService<IHostApplicationLifetime>()
             .ApplicationStopping ?? CancellationToken.None;
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(stop, memberStopping);
@@ -103,13 +103,13 @@ public sealed class BackingCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_embeddedMember is null)
+        if (_embeddedMemberHost is null)
         {
             await Client.DisposeAsync();
             return;
         }
 
-        await _embeddedMember.StopAsync(CancellationToken.None);
-        _embeddedMember.Dispose();
+        await _embeddedMemberHost.StopAsync(CancellationToken.None);
+        _embeddedMemberHost.Dispose();
     }
 }

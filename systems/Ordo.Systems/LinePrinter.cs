@@ -19,7 +19,7 @@ public sealed record LinePrinterOptions
     public Func<long, string>? FormatDropNotice { get; init; }
 
     /// <summary>How long the last lines may take in the end.</summary>
-    public TimeSpan CloseTimeout { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan FlushOnDisposeTimeout { get; init; } = TimeSpan.FromSeconds(1);
 }
 
 /// <summary>
@@ -31,7 +31,7 @@ public sealed class LinePrinter : IAsyncDisposable
     private readonly TextWriter _output;
     private readonly LinePrinterOptions _options;
     private readonly Task _writeLoopTask;
-    private long _droppedCount;
+    private long _unreportedDroppedLineCount;
 
     public LinePrinter(TextWriter output)
         : this(output, new LinePrinterOptions()) { }
@@ -42,20 +42,20 @@ public sealed class LinePrinter : IAsyncDisposable
         var mode = options.DropNewest ? BoundedChannelFullMode.DropWrite : BoundedChannelFullMode.DropOldest;
         _lineQueue = Channel.CreateBounded<string>(
             new BoundedChannelOptions(options.MaxQueuedLines) { SingleReader = true, FullMode = mode },
-            _ => Interlocked.Increment(ref _droppedCount)
+            _ => Interlocked.Increment(ref _unreportedDroppedLineCount)
         );
-        _writeLoopTask = Task.Run(RunAsync);
+        _writeLoopTask = Task.Run(RunWriteLoopAsync);
     }
 
-    public void Print(string line) => _lineQueue.Writer.TryWrite(line);
+    public void EnqueueLine(string line) => _lineQueue.Writer.TryWrite(line);
 
     public async ValueTask DisposeAsync()
     {
         _lineQueue.Writer.TryComplete();
-        await Task.WhenAny(_writeLoopTask, Task.Delay(_options.CloseTimeout));
+        await Task.WhenAny(_writeLoopTask, Task.Delay(_options.FlushOnDisposeTimeout));
     }
 
-    private async Task RunAsync()
+    private async Task RunWriteLoopAsync()
     {
         while (await _lineQueue.Reader.WaitToReadAsync())
         {
@@ -77,7 +77,7 @@ public sealed class LinePrinter : IAsyncDisposable
             _output.WriteLine(line);
             if (
                 _options.FormatDropNotice is { } formatNotice
-                && Interlocked.Exchange(ref _droppedCount, 0) is > 0 and var droppedCount
+                && Interlocked.Exchange(ref _unreportedDroppedLineCount, 0) is > 0 and var droppedCount
             )
             {
                 _output.WriteLine(formatNotice(droppedCount));

@@ -8,9 +8,12 @@ namespace Ordo.Systems;
 public static class ServerCommandHelpers
 {
     /// <summary>Lets a verb run until Ctrl-C, or until the process ends that started it.</summary>
-    public static void SetServerAction(this CliCommand command, Func<ParseResult, CancellationToken, Task> run)
+    public static void SetRunUntilShutdownAction(
+        this CliCommand command,
+        Func<ParseResult, CancellationToken, Task> run
+    )
     {
-        var childOption = ParentWatcher.CreateOption();
+        var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         command.Add(childOption);
         command.SetAction(
             async (parseResult, _) =>
@@ -18,8 +21,8 @@ public static class ServerCommandHelpers
                 var isChild = parseResult.GetValue(childOption);
                 using var signals = new ShutdownSignals(ignoreTerminalSignals: isChild);
                 using var stop = CancellationTokenSource.CreateLinkedTokenSource(
-                    signals.Token,
-                    ParentWatcher.Watch(isChild)
+                    signals.ShutdownToken,
+                    ParentWatcher.CreateStdinClosedToken(isChild)
                 );
                 try
                 {
@@ -30,7 +33,7 @@ public static class ServerCommandHelpers
                 {
                     return 0;
                 }
-                catch (ChildFailedException failure) when (failure.Exit.HasReportedError)
+                catch (ChildStartupFailedException failure) when (failure.ExitInfo.HasReportedError)
                 {
                     return failure.ExitCode;
                 }

@@ -31,7 +31,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     /// </param>
     /// <param name="defaultConfig">What it says then.</param>
     /// <param name="readServers">Gives the number of each server in it, and what starts it.</param>
-    public static async Task RunAllAsync(
+    public static async Task EnsureConfigAndRunServersAsync(
         string configPath,
         string defaultConfig,
         Func<string, IEnumerable<(int Number, IReadOnlyList<string> Arguments)>> readServers,
@@ -48,17 +48,17 @@ public sealed class ServerProcessGroup : IAsyncDisposable
 
         var servers = readServers(configPath).ToList();
         await using var processes = new ServerProcessGroup(servers.Select(server => server.Arguments), (index, line) =>
-            printer.Print($"{servers[index].Number} | {line}")
+            printer.EnqueueLine($"{servers[index].Number} | {line}")
         );
-        await processes.WaitUntilStoppedAsync(stop);
+        await processes.WaitUntilCanceledOrAllExitedAsync(stop);
     }
 
     /// <summary>Completes when each has printed that it is there.</summary>
-    /// <exception cref="ChildFailedException">One ended before; the others may wait for it.</exception>
+    /// <exception cref="ChildStartupFailedException">One ended before; the others may wait for it.</exception>
     public async Task WaitUntilStartedAsync(CancellationToken stop)
     {
         await foreach (
-            var line in Task.WhenEach(_children.Select(child => child.FirstOutputLine)).WithCancellation(stop)
+            var line in Task.WhenEach(_children.Select(child => child.FirstOutputLineTask)).WithCancellation(stop)
         )
         {
             await line;
@@ -69,7 +69,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
     public void KillServer(int index) => _ = _children[index].KillAsync();
 
     /// <summary>Starts a server again that has ended; one that runs goes on.</summary>
-    public void RestartServer(int index)
+    public void RestartServerIfExited(int index)
     {
         lock (_lock)
         {
@@ -90,7 +90,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
 
     /// <summary>Waits until told to stop.</summary>
     /// <exception cref="CommandException">All have ended by themselves.</exception>
-    public async Task WaitUntilStoppedAsync(CancellationToken stop)
+    public async Task WaitUntilCanceledOrAllExitedAsync(CancellationToken stop)
     {
         while (_children.Find(child => !child.ExitTask.IsCompleted) is { } running)
         {
@@ -124,7 +124,7 @@ public sealed class ServerProcessGroup : IAsyncDisposable
         if (!_isStopping)
         {
             StandardError.WriteLine(
-                $"process {child.Id} ended ({exit}); this starts it again: {ChildProcess.FormatOrdoCommandLine(child.Arguments)}"
+                $"process {child.ProcessId} ended ({exit}); this starts it again: {ChildProcess.FormatOrdoCommandLine(child.Arguments)}"
             );
         }
     }

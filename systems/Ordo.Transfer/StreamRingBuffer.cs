@@ -9,8 +9,8 @@ internal sealed class StreamRingBuffer(int size)
 {
     private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(size);
     private readonly object _lock = new(); // A monitor, since one side waits for the other.
-    private long _start;
-    private long _end;
+    private long _startOffset;
+    private long _endOffset;
     private long _highestReadOffset;
     private bool _isClosed;
 
@@ -18,10 +18,10 @@ internal sealed class StreamRingBuffer(int size)
     public bool IsClosed => Volatile.Read(ref _isClosed);
 
     /// <summary>Everything before is done with.</summary>
-    public long StartOffset => Volatile.Read(ref _start);
+    public long StartOffset => Volatile.Read(ref _startOffset);
 
     /// <summary>Everything before is there.</summary>
-    public long EndOffset => Volatile.Read(ref _end);
+    public long EndOffset => Volatile.Read(ref _endOffset);
 
     /// <summary>How far it has been copied out: nobody can have what lies behind.</summary>
     public long HighestReadOffset => Volatile.Read(ref _highestReadOffset);
@@ -51,18 +51,18 @@ internal sealed class StreamRingBuffer(int size)
     }
 
     /// <summary>Everything up to here is there.</summary>
-    public void AdvanceEnd(long end) => SetOffsetAndNotify(ref _end, end);
+    public void AdvanceEnd(long end) => SetOffsetAndNotify(ref _endOffset, end);
 
     /// <summary>Everything up to here is done with.</summary>
-    public void AdvanceStart(long start) => SetOffsetAndNotify(ref _start, start);
+    public void AdvanceStart(long start) => SetOffsetAndNotify(ref _startOffset, start);
 
     /// <summary>Waits until the stream is there up to a place.</summary>
     /// <returns>False when it never will be.</returns>
-    public bool WaitForData(long end) => WaitUntil(() => _end >= end);
+    public bool WaitForData(long end) => WaitUntil(() => _endOffset >= end);
 
     /// <summary>Waits until there is room up to a place.</summary>
     /// <returns>False when there never will be.</returns>
-    public bool WaitForSpace(long end) => WaitUntil(() => _start + _bytes.Length >= end);
+    public bool WaitForSpace(long end) => WaitUntil(() => _startOffset + _bytes.Length >= end);
 
     public void Close()
     {

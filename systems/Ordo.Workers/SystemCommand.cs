@@ -15,9 +15,9 @@ public static class SystemCommand
     public static CliCommand Create() =>
         new(Name, "Workers that answer over TCP, ZeroMQ and gRPC.", $"ordo {Name} tcp 7700")
         {
-            TcpCommand.Create(),
-            TcpClientCommand.Create(),
-            GrpcCommand.Create(),
+            TcpPrimeServerCommand.Create(),
+            TcpPrimeClientCommand.Create(),
+            GrpcServerCommand.Create(),
             GrpcClientCommand.Create(),
             ZmqCommand.Create(),
         };

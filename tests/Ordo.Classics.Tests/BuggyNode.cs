@@ -7,37 +7,39 @@ namespace Ordo.Classics.Tests;
 internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage>
 {
     /// <summary>Returns what is sent instead of a message. It also gets the original effects of the step.</summary>
-    public Func<TMessage, Effects<TMessage>, TMessage[]> RewriteMessage { get; init; } = (message, _) => [message];
+    public Func<TMessage, Effects<TMessage>, TMessage[]> MessageRewriter { get; init; } = (message, _) => [message];
 
     /// <summary>Adds effects after the node has handled a message. These effects are not rewritten.</summary>
-    public Action<Address, TMessage, Effects<TMessage>>? AfterReceive { get; init; }
+    public Action<Address, TMessage, Effects<TMessage>>? AfterReceiveHook { get; init; }
 
     public bool DropsJournalRecords { get; init; }
 
-    public bool IgnoresTimeouts { get; init; }
+    public bool SuppressesTimerTicks { get; init; }
 
-    public Instant NextTickAt => IgnoresTimeouts ? Instant.DistantFuture : node.NextTickAt;
+    public Instant NextTickAt => SuppressesTimerTicks ? Instant.DistantFuture : node.NextTickAt;
 
-    public void Start(Instant now, Effects<TMessage> effects) => Step(effects, step => node.Start(now, step));
+    public void Start(Instant now, Effects<TMessage> effects) =>
+        StepWithInjectedBugs(effects, step => node.Start(now, step));
 
     public void Receive(Address from, TMessage message, Instant now, Effects<TMessage> effects)
     {
-        Step(effects, step => node.Receive(from, message, now, step));
-        AfterReceive?.Invoke(from, message, effects);
+        StepWithInjectedBugs(effects, step => node.Receive(from, message, now, step));
+        AfterReceiveHook?.Invoke(from, message, effects);
     }
 
     public void OnDisconnected(Address peer, Instant now, Effects<TMessage> effects) =>
-        Step(effects, step => node.OnDisconnected(peer, now, step));
+        StepWithInjectedBugs(effects, step => node.OnDisconnected(peer, now, step));
 
-    public void Tick(Instant now, Effects<TMessage> effects) => Step(effects, step => node.Tick(now, step));
+    public void Tick(Instant now, Effects<TMessage> effects) =>
+        StepWithInjectedBugs(effects, step => node.Tick(now, step));
 
-    private void Step(Effects<TMessage> effects, Action<Effects<TMessage>> applyInput)
+    private void StepWithInjectedBugs(Effects<TMessage> effects, Action<Effects<TMessage>> applyInput)
     {
         var step = new Effects<TMessage>();
         applyInput(step);
         if (!DropsJournalRecords)
         {
-            CopyRecords(step, effects);
+            CopyJournalRecords(step, effects);
         }
 
         foreach (var line in step.ConsoleLines)
@@ -47,14 +49,14 @@ internal sealed class BuggyNode<TMessage>(INode<TMessage> node) : INode<TMessage
 
         foreach (var (to, message) in step.OutgoingMessages)
         {
-            foreach (var replacement in RewriteMessage(message, step))
+            foreach (var replacement in MessageRewriter(message, step))
             {
                 effects.Send(to, replacement);
             }
         }
     }
 
-    private static void CopyRecords(Effects<TMessage> source, Effects<TMessage> target)
+    private static void CopyJournalRecords(Effects<TMessage> source, Effects<TMessage> target)
     {
         if (source.ReplacesEarlierRecords)
         {

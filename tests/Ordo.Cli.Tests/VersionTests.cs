@@ -11,7 +11,7 @@ public sealed class VersionTests
     {
         Assert.Equal(
             [ProductVersion.InformationalVersion],
-            (await TestProcess.RunOrdoAsync("/", "--version")).AssertSuccess()
+            (await TestChildProcess.RunOrdoAsync("/", "--version")).AssertSuccess()
         );
         var versionPrefix = XDocument
             .Load(Path.Combine(Repository.Root, "Directory.Build.props"))

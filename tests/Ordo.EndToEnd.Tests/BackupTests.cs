@@ -28,21 +28,25 @@ public sealed class BackupTests
         );
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "5");
 
-        Directory.CreateDirectory(Path.Combine(cluster.Folder, "restored", "lost+found")); // As on a new ext4 volume.
-        var restoredAddress = await RestoreAsync(cluster.Folder, "restore", "ordo.backup");
-        await using var up = TestProcess.StartOrdo(cluster.Folder, "up", "--data", "restored", "--json");
+        Directory.CreateDirectory(Path.Combine(cluster.WorkingDirectory, "restored", "lost+found")); // As on a new ext4 volume.
+        var restoredAddress = await RestoreClusterAndGetAddressAsync(
+            cluster.WorkingDirectory,
+            "restore",
+            "ordo.backup"
+        );
+        await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");
         await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
-        (await RunOnRestoredAsync("next", "invoices")).AssertSingleError(
+        (await RunOnRestoredAsync("next", "invoices")).AssertFailedWithOneErrorLine(
             1,
             "restored from a backup",
             "which keys were used",
             "ordo seq release --above invoices=ID"
         );
-        (await RunOnRestoredAsync("next", "new")).AssertSingleError(1, "restored from a backup");
+        (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(1, "restored from a backup");
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess()); // The backup knows the key.
 
         await File.WriteAllTextAsync(
-            Path.Combine(cluster.Folder, "last"),
+            Path.Combine(cluster.WorkingDirectory, "last"),
             "# from the books\ninvoices 15\n\nnew=7\n",
             TestContext.Current.CancellationToken
         );
@@ -59,20 +63,20 @@ public sealed class BackupTests
             Assert.Single((await RunOnRestoredAsync("seq", "release", "--above", "new=3")).ErrorLines),
             StringComparison.Ordinal
         );
-        (await RunOnRestoredAsync("next", "tickets")).AssertSingleError(1, "restored from a backup");
+        (await RunOnRestoredAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "restored from a backup");
         Assert.StartsWith(
             "all sequences of the backup go on",
             Assert.Single((await RunOnRestoredAsync("seq", "release", "--advance", "100")).AssertSuccess()),
             StringComparison.Ordinal
         );
         Assert.Equal(["102"], (await RunOnRestoredAsync("next", "tickets")).AssertSuccess());
-        (await RunOnRestoredAsync("next", "newer")).AssertSingleError(1, "--allow-new-names");
+        (await RunOnRestoredAsync("next", "newer")).AssertFailedWithOneErrorLine(1, "--allow-new-names");
         (await RunOnRestoredAsync("seq", "release", "--allow-new-names")).AssertSuccess();
         Assert.Equal(["1"], (await RunOnRestoredAsync("next", "newer")).AssertSuccess());
         Assert.Equal(["1\thello"], (await RunOnRestoredAsync("topic", "read", "news")).AssertSuccess());
 
         Task<ProcessResult> RunOnRestoredAsync(params string[] arguments) =>
-            TestProcess.RunOrdoAsync(cluster.Folder, [.. arguments, "--server", restoredAddress]);
+            TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, [.. arguments, "--server", restoredAddress]);
     }
 
     [Fact]
@@ -84,35 +88,41 @@ public sealed class BackupTests
             Assert.Equal(id, (await cluster.GetMemberClient(id).NextIdsAsync("invoices")).FirstIssuedId);
         }
 
-        var survivor = await cluster.WaitForLeaderAsync();
+        var survivor = await cluster.WaitForLeaderIdAsync();
         (
-            await TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 "cluster",
                 "recover",
                 $"member-{survivor}",
                 "--data",
                 "restored"
             )
-        ).AssertSingleError(1, "Nothing was restored", "in use");
+        ).AssertFailedWithOneErrorLine(1, "Nothing was restored", "in use");
         foreach (var member in cluster.MemberClients)
         {
             await cluster.KillMemberAsync(member.MemberId);
         }
 
-        var restoredAddress = await RestoreAsync(
-            cluster.Folder,
+        var restoredAddress = await RestoreClusterAndGetAddressAsync(
+            cluster.WorkingDirectory,
             "cluster recover",
             $"member-{survivor}",
             "--advance",
             "1000"
         );
-        await using var up = TestProcess.StartOrdo(cluster.Folder, "up", "--data", "restored", "--json");
+        await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");
         await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
         Assert.Equal(
             ["1004"],
             (
-                await TestProcess.RunOrdoAsync(cluster.Folder, "next", "invoices", "--server", restoredAddress)
+                await TestChildProcess.RunOrdoAsync(
+                    cluster.WorkingDirectory,
+                    "next",
+                    "invoices",
+                    "--server",
+                    restoredAddress
+                )
             ).AssertSuccess()
         );
     }
@@ -123,14 +133,14 @@ public sealed class BackupTests
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         (
-            await TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 "backup",
                 "kept/",
                 "--keep",
                 "1",
                 "--server",
-                cluster.GetMemberClient(2).Address
+                cluster.GetMemberClient(2).ApiAddress
             )
         ).AssertSuccess();
         foreach (var member in cluster.MemberClients)
@@ -139,10 +149,10 @@ public sealed class BackupTests
             Directory.Delete(cluster.GetDataDirectory(member.MemberId), recursive: true);
         }
 
-        var backup = Assert.Single(Directory.GetFiles(Path.Combine(cluster.Folder, "kept")));
+        var backup = Assert.Single(Directory.GetFiles(Path.Combine(cluster.WorkingDirectory, "kept")));
         (
-            await TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 "restore",
                 backup,
                 "--config",
@@ -170,55 +180,57 @@ public sealed class BackupTests
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
-        var file = Path.Combine(cluster.Folder, "ordo.backup");
+        var file = Path.Combine(cluster.WorkingDirectory, "ordo.backup");
         var backupBytes = await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken);
         await File.WriteAllBytesAsync(
-            Path.Combine(cluster.Folder, "cut"),
+            Path.Combine(cluster.WorkingDirectory, "cut"),
             backupBytes[..^9],
             TestContext.Current.CancellationToken
         );
         await File.WriteAllTextAsync(
-            Path.Combine(cluster.Folder, "foreign"),
+            Path.Combine(cluster.WorkingDirectory, "foreign"),
             "hello",
             TestContext.Current.CancellationToken
         );
-        (await RestoreAsync("cut", "new")).AssertSingleError(1, "cut off or damaged");
-        (await RestoreAsync("foreign", "new")).AssertSingleError(1, "no backup of an Ordo cluster");
-        (await RestoreAsync("missing", "new")).AssertSingleError(1, "missing");
-        (await RestoreAsync("ordo.backup", "new", "--above", "invoices")).AssertSingleError(
+        (await RestoreAsync("cut", "new")).AssertFailedWithOneErrorLine(1, "cut off or damaged");
+        (await RestoreAsync("foreign", "new")).AssertFailedWithOneErrorLine(1, "no backup of an Ordo cluster");
+        (await RestoreAsync("missing", "new")).AssertFailedWithOneErrorLine(1, "missing");
+        (await RestoreAsync("ordo.backup", "new", "--above", "invoices")).AssertFailedWithOneErrorLine(
             2,
             "--above must be NAME=ID or a file"
         );
-        (await RestoreAsync("ordo.backup", "new", "--above", "invoices=1", "--above", "invoices=2")).AssertSingleError(
-            2,
-            "'invoices' twice"
-        );
-        (await RestoreAsync("ordo.backup", "new", "--assume-complete", "--advance", "2")).AssertSingleError(
+        (
+            await RestoreAsync("ordo.backup", "new", "--above", "invoices=1", "--above", "invoices=2")
+        ).AssertFailedWithOneErrorLine(2, "'invoices' twice");
+        (await RestoreAsync("ordo.backup", "new", "--assume-complete", "--advance", "2")).AssertFailedWithOneErrorLine(
             2,
             "not both"
         );
-        Assert.False(Directory.Exists(Path.Combine(cluster.Folder, "new")));
-        (await RestoreAsync("ordo.backup", "ordo-data")).AssertSingleError(1, "'ordo-data' is in use");
-        (await cluster.RunOrdoAsync("seq", "release")).AssertSingleError(
+        Assert.False(Directory.Exists(Path.Combine(cluster.WorkingDirectory, "new")));
+        (await RestoreAsync("ordo.backup", "ordo-data")).AssertFailedWithOneErrorLine(1, "'ordo-data' is in use");
+        (await cluster.RunOrdoAsync("seq", "release")).AssertFailedWithOneErrorLine(
             2,
             "--above NAME=ID, --advance N or --assume-complete"
         );
-        (await cluster.RunOrdoAsync("backup", "ordo.backup", "--keep", "3")).AssertSingleError(2, "want a directory");
+        (await cluster.RunOrdoAsync("backup", "ordo.backup", "--keep", "3")).AssertFailedWithOneErrorLine(
+            2,
+            "want a directory"
+        );
         (
-            await TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 "backup",
                 "ordo.backup",
                 "--server",
-                $"{FreePorts.AllocateTcp()}"
+                $"{TestPortAllocator.AllocateTcp()}"
             )
-        ).AssertSingleError(1, "No member gave a backup");
+        ).AssertFailedWithOneErrorLine(1, "No member gave a backup");
         Assert.Equal(backupBytes, await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
         Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
 
         Task<ProcessResult> RestoreAsync(string backupFile, string dataDirectory, params string[] extraArguments) =>
-            TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 ["restore", backupFile, "--data", dataDirectory, .. extraArguments]
             );
     }
@@ -235,8 +247,9 @@ public sealed class BackupTests
 
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
         string[] restoreArguments = ["restore", "ordo.backup", "--data", "restored", "--above", "later=6"];
-        Assert.Contains((await TestProcess.RunOrdoAsync(cluster.Folder, restoreArguments)).AssertSuccess(), line =>
-            line.StartsWith("later did not exist and was created", StringComparison.Ordinal)
+        Assert.Contains(
+            (await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, restoreArguments)).AssertSuccess(),
+            line => line.StartsWith("later did not exist and was created", StringComparison.Ordinal)
         );
     }
 
@@ -257,7 +270,7 @@ public sealed class BackupTests
             [new("boss", default, admin), new("fired", default, admin)],
             DateTimeOffset.UtcNow
         );
-        await using (var file = File.Create(Path.Combine(cluster.Folder, "users.backup")))
+        await using (var file = File.Create(Path.Combine(cluster.WorkingDirectory, "users.backup")))
         {
             BackupFile.Write(Guid.NewGuid(), state.CreateSnapshot(), file.Write);
         }
@@ -273,30 +286,30 @@ public sealed class BackupTests
         report = await RestoreAsync("users.backup", "none", "--drop-all-users");
         var token = report.SkipWhile(line => !line.Contains("shown only once", StringComparison.Ordinal)).ElementAt(1);
         var newAdmin = Assert.Single(ReadUsers("none"));
-        Assert.True(newAdmin.IsAdmin);
+        Assert.True(newAdmin.IsClusterAdmin);
         Assert.Equal(SHA256.HashData(Encoding.UTF8.GetBytes(token.Trim())), newAdmin.TokenHash.ToArray());
 
         (
             await RunRestoreAsync("users.backup", "failed", "--drop-user", "fired", "--drop-user", "boss")
-        ).AssertSingleError(1, "No admin");
+        ).AssertFailedWithOneErrorLine(1, "No admin");
         Assert.Contains(await RestoreAsync("users.backup", "typo", "--drop-user", "typo"), line =>
             line.Contains("no user 'typo'", StringComparison.Ordinal)
         );
 
         (Guid, OrdoState) ReadBackup(string name)
         {
-            using var file = File.OpenRead(Path.Combine(cluster.Folder, name));
+            using var file = File.OpenRead(Path.Combine(cluster.WorkingDirectory, name));
             return BackupFile.Read(file);
         }
 
         IReadOnlyList<AccessUser> ReadUsers(string dataDirectory) =>
             MemberDirectory
-                .RecoverState(Path.Combine(cluster.Folder, dataDirectory, "member-1"))
+                .RecoverStateIncludingUncommitted(Path.Combine(cluster.WorkingDirectory, dataDirectory, "member-1"))
                 .State.AccessControl.Users;
 
         Task<ProcessResult> RunRestoreAsync(string backupFile, string dataDirectory, params string[] extraArguments) =>
-            TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 ["restore", backupFile, "--data", dataDirectory, .. extraArguments]
             );
 
@@ -315,29 +328,35 @@ public sealed class BackupTests
         await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
 
         // This is what a restore leaves behind when it is killed while it reads the backup.
-        var firstMemberDirectory = Path.Combine(cluster.Folder, "restored", "member-1");
+        var firstMemberDirectory = Path.Combine(cluster.WorkingDirectory, "restored", "member-1");
         PendingRestore.Begin(PosixDisk.CreateDirectory(firstMemberDirectory), firstMemberDirectory).Dispose();
         string[] upArguments = ["up", "--data", "restored", "--base-port", $"{MemberPorts.AllocateBasePort(3)}"];
-        (await TestProcess.RunOrdoAsync(cluster.Folder, upArguments)).AssertSingleError(1, "did not finish");
+        (await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, upArguments)).AssertFailedWithOneErrorLine(
+            1,
+            "did not finish"
+        );
 
         // A repetition that fails must not remove the marker.
-        (await TestProcess.RunOrdoAsync(cluster.Folder, "restore", "missing", "--data", "restored")).AssertSingleError(
-            1,
-            "missing"
-        );
+        (
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "restore", "missing", "--data", "restored")
+        ).AssertFailedWithOneErrorLine(1, "missing");
         Assert.True(PendingRestore.ExistsInDirectory(firstMemberDirectory));
 
-        await RestoreAsync(cluster.Folder, "restore", "ordo.backup");
-        Assert.True(MemberDirectory.RecoverState(firstMemberDirectory).State.Sequences.TryGet("invoices", out _));
+        await RestoreClusterAndGetAddressAsync(cluster.WorkingDirectory, "restore", "ordo.backup");
+        Assert.True(
+            MemberDirectory
+                .RecoverStateIncludingUncommitted(firstMemberDirectory)
+                .State.Sequences.TryGet("invoices", out _)
+        );
     }
 
     [Fact]
     public async Task Scheduled_backup_retains_the_configured_number_of_files()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
-        await using var backup = TestProcess.Start(
-            cluster.Folder,
-            Repository.OrdoExecutable,
+        await using var backup = TestChildProcess.Start(
+            cluster.WorkingDirectory,
+            Repository.OrdoExecutablePath,
             ["backup", "kept/", "--every", "1s", "--keep", "2"],
             cluster.ClientEnvironmentVariables
         );
@@ -348,13 +367,13 @@ public sealed class BackupTests
             );
         }
 
-        Assert.Equal(0, await backup.StopAsync());
+        Assert.Equal(0, await backup.TerminateAndWaitAsync());
         var writtenFiles = backup.OutputLines.Select(line => line.Split(' ')[1].TrimEnd(',')).ToList();
         Assert.Equal(
             writtenFiles.TakeLast(2),
             Directory
-                .GetFiles(Path.Combine(cluster.Folder, "kept"))
-                .Select(file => Path.GetRelativePath(cluster.Folder, file))
+                .GetFiles(Path.Combine(cluster.WorkingDirectory, "kept"))
+                .Select(file => Path.GetRelativePath(cluster.WorkingDirectory, file))
                 .Order(StringComparer.Ordinal)
         );
     }
@@ -362,12 +381,16 @@ public sealed class BackupTests
     /// <summary>
     /// Makes a new cluster of three members in the folder <c>restored</c>, and gives the address of one.
     /// </summary>
-    private static async Task<string> RestoreAsync(string folder, string command, params string[] arguments)
+    private static async Task<string> RestoreClusterAndGetAddressAsync(
+        string folder,
+        string command,
+        params string[] arguments
+    )
     {
         var port = MemberPorts.AllocateBasePort(3);
         string[] targetOptions = ["--data", "restored", "--base-port", port.ToString(CultureInfo.InvariantCulture)];
         (
-            await TestProcess.RunOrdoAsync(folder, [.. command.Split(' '), .. arguments, .. targetOptions])
+            await TestChildProcess.RunOrdoAsync(folder, [.. command.Split(' '), .. arguments, .. targetOptions])
         ).AssertSuccess();
         return $"127.0.0.1:{port + 20}";
     }

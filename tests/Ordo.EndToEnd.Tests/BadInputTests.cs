@@ -49,7 +49,11 @@ public sealed class BadInputTests
     )
     {
         using var folder = new TemporaryFolder();
-        (await TestProcess.RunOrdoAsync(folder.Path, arguments)).AssertSingleError(2, "ordo: ", expectedError);
+        (await TestChildProcess.RunOrdoAsync(folder.Path, arguments)).AssertFailedWithOneErrorLine(
+            2,
+            "ordo: ",
+            expectedError
+        );
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
@@ -57,25 +61,25 @@ public sealed class BadInputTests
     public async Task Invalid_ORDO_SERVER_reports_one_error()
     {
         var environment = new Dictionary<string, string> { ["ORDO_SERVER"] = "nowhere" };
-        var next = await TestProcess.RunAsync(
+        var next = await TestChildProcess.RunAsync(
             Path.GetTempPath(),
-            Repository.OrdoExecutable,
+            Repository.OrdoExecutablePath,
             ["next", "invoices"],
             environment
         );
-        next.AssertSingleError(2, "ORDO_SERVER", "host:port", "'nowhere'");
+        next.AssertFailedWithOneErrorLine(2, "ORDO_SERVER", "host:port", "'nowhere'");
     }
 
     [Fact]
     public async Task Wal_command_reports_a_path_without_a_log()
     {
         using var folder = new TemporaryFolder();
-        (await TestProcess.RunOrdoAsync(folder.Path, "wal", "nowhere")).AssertSingleError(
+        (await TestChildProcess.RunOrdoAsync(folder.Path, "wal", "nowhere")).AssertFailedWithOneErrorLine(
             1,
             "no 'nowhere'",
             "ordo-data/member-1"
         );
-        (await TestProcess.RunOrdoAsync(folder.Path, "wal", ".")).AssertSingleError(1, "no log in '.'");
+        (await TestChildProcess.RunOrdoAsync(folder.Path, "wal", ".")).AssertFailedWithOneErrorLine(1, "no log in '.'");
     }
 
     [Fact]
@@ -118,7 +122,7 @@ public sealed class BadInputTests
         foreach (var command in commands)
         {
             var help = (
-                await TestProcess.RunOrdoAsync(Path.GetTempPath(), [.. command.Split(' '), "--help"])
+                await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), [.. command.Split(' '), "--help"])
             ).AssertSuccess();
             var examples = help.SkipWhile(line => line != "Examples:");
             Assert.Contains(examples, line => line.StartsWith($"  ordo {command}", StringComparison.Ordinal));
@@ -135,15 +139,15 @@ public sealed class BadInputTests
         Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets"));
         var confirmed = await RemoveInTerminalAsync("tickets\n");
         Assert.Equal((1, 0), (mismatched.ExitCode, confirmed.ExitCode));
-        (await cluster.RunOrdoAsync("next", "tickets")).AssertSingleError(1, "was removed", "start 3");
+        (await cluster.RunOrdoAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "was removed", "start 3");
 
         Task<ProcessResult> RemoveInTerminalAsync(string input) =>
-            TestProcess.RunAsync(
+            TestChildProcess.RunAsync(
                 Path.GetTempPath(),
                 "script",
                 [
                     "-qec",
-                    $"'{Repository.OrdoExecutable}' seq rm tickets --server {cluster.GetMemberClient(1).Address}",
+                    $"'{Repository.OrdoExecutablePath}' seq rm tickets --server {cluster.GetMemberClient(1).ApiAddress}",
                     "/dev/null",
                 ],
                 input: input
@@ -153,22 +157,22 @@ public sealed class BadInputTests
     [Fact]
     public async Task Command_suggests_ordo_up_when_no_cluster_is_running()
     {
-        var port = FreePorts.AllocateTcp();
-        var next = await TestProcess.RunOrdoAsync(
+        var port = TestPortAllocator.AllocateTcp();
+        var next = await TestChildProcess.RunOrdoAsync(
             Path.GetTempPath(),
             "next",
             "invoices",
             "--server",
             $"127.0.0.1:{port}"
         );
-        next.AssertSingleError(1, $"127.0.0.1:{port}", "ordo up");
+        next.AssertFailedWithOneErrorLine(1, $"127.0.0.1:{port}", "ordo up");
     }
 
     [Fact]
     public async Task Rejected_request_prints_the_server_message_and_exits_with_code_1()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        (await cluster.RunOrdoAsync("seq", "show", "nothing")).AssertSingleError(1, "no sequence 'nothing'");
+        (await cluster.RunOrdoAsync("seq", "show", "nothing")).AssertFailedWithOneErrorLine(1, "no sequence 'nothing'");
         Assert.Equal(
             ["created tickets"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
@@ -177,7 +181,7 @@ public sealed class BadInputTests
             ["exists tickets"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--start", "100", "--step", "10")
         );
-        (await cluster.RunOrdoAsync("seq", "create", "tickets", "--start", "1")).AssertSingleError(
+        (await cluster.RunOrdoAsync("seq", "create", "tickets", "--start", "1")).AssertFailedWithOneErrorLine(
             1,
             "exists with start 100"
         );
@@ -188,7 +192,7 @@ public sealed class BadInputTests
             "tickets",
             "--local",
             "--server",
-            cluster.GetMemberClient(1).Address
+            cluster.GetMemberClient(1).ApiAddress
         );
         Assert.Contains("last: 120", output);
         Assert.Equal(["name     last  step", "tickets  120   10"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
@@ -198,8 +202,11 @@ public sealed class BadInputTests
         );
         Assert.Contains("keys kept for: 36 hours", await cluster.RunOrdoAndGetOutputAsync("seq", "show", "tickets"));
         Assert.Equal(["removed tickets"], await cluster.RunOrdoAndGetOutputAsync("seq", "rm", "tickets", "--yes"));
-        (await cluster.RunOrdoAsync("seq", "rm", "tickets", "--yes")).AssertSingleError(1, "no sequence 'tickets'");
-        (await cluster.RunOrdoAsync("next", "tickets")).AssertSingleError(1, "was removed", "start 130");
+        (await cluster.RunOrdoAsync("seq", "rm", "tickets", "--yes")).AssertFailedWithOneErrorLine(
+            1,
+            "no sequence 'tickets'"
+        );
+        (await cluster.RunOrdoAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "was removed", "start 130");
         Assert.Equal(
             ["created tickets; the one that was removed would have gone on with 130"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets")
@@ -213,8 +220,8 @@ public sealed class BadInputTests
         var basePort = MemberPorts.AllocateBasePort(3);
         using var listener = new TcpListener(IPAddress.Loopback, basePort + 20);
         listener.Start();
-        var up = await TestProcess.RunOrdoAsync(folder.Path, "up", "--base-port", $"{basePort}");
-        up.AssertSingleError(1, $"127.0.0.1:{basePort + 20} is taken");
+        var up = await TestChildProcess.RunOrdoAsync(folder.Path, "up", "--base-port", $"{basePort}");
+        up.AssertFailedWithOneErrorLine(1, $"127.0.0.1:{basePort + 20} is taken");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
@@ -225,7 +232,7 @@ public sealed class BadInputTests
     {
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(Path.Combine(folder.Path, "page"), "text", TestContext.Current.CancellationToken);
-        var up = await TestProcess.RunOrdoAsync(
+        var up = await TestChildProcess.RunOrdoAsync(
             folder.Path,
             "up",
             "--data",
@@ -233,7 +240,11 @@ public sealed class BadInputTests
             "--base-port",
             $"{MemberPorts.AllocateBasePort(3)}"
         );
-        up.AssertSingleError(1, $"'{data}' cannot hold the data", "Give --data a directory that can be written");
+        up.AssertFailedWithOneErrorLine(
+            1,
+            $"'{data}' cannot hold the data",
+            "Give --data a directory that can be written"
+        );
     }
 
     [Fact]
@@ -241,31 +252,31 @@ public sealed class BadInputTests
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         await cluster.KillMemberAsync(2);
-        var serve = await TestProcess.RunOrdoAsync(
-            cluster.Folder,
+        var serve = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
             "serve",
             "--member",
             "2",
             "--set",
             "listen=192.0.2.1"
         );
-        serve.AssertSingleError(1, "ordo: ", "address");
+        serve.AssertFailedWithOneErrorLine(1, "ordo: ", "address");
     }
 
     [Fact]
     public async Task Second_up_on_the_same_data_fails_and_the_first_keeps_running()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        (await TestProcess.RunOrdoAsync(cluster.Folder, "up")).AssertSingleError(1, "in use");
-        var member = await TestProcess.RunOrdoAsync(
-            cluster.Folder,
+        (await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up")).AssertFailedWithOneErrorLine(1, "in use");
+        var member = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
             "serve",
             "--config",
             "ordo-data/ordo.json",
             "--member",
             "1"
         );
-        member.AssertSingleError(1, "in use");
+        member.AssertFailedWithOneErrorLine(1, "in use");
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
 
@@ -273,15 +284,13 @@ public sealed class BadInputTests
     public async Task Up_reports_options_that_conflict_with_existing_data()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        await cluster.OrdoUpProcess.StopAsync();
-        (await TestProcess.RunOrdoAsync(cluster.Folder, "up", "--members", "5")).AssertSingleError(
-            2,
-            "cluster of 3 members, not of 5"
-        );
-        (await TestProcess.RunOrdoAsync(cluster.Folder, "up", "--base-port", "7000")).AssertSingleError(
-            2,
-            "has other ports"
-        );
+        await cluster.OrdoUpProcess.TerminateAndWaitAsync();
+        (
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up", "--members", "5")
+        ).AssertFailedWithOneErrorLine(2, "cluster of 3 members, not of 5");
+        (
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up", "--base-port", "7000")
+        ).AssertFailedWithOneErrorLine(2, "has other ports");
     }
 
     [Fact]
@@ -297,7 +306,7 @@ public sealed class BadInputTests
                 {
                     var garbage = new byte[length];
                     random.NextBytes(garbage);
-                    await SendRawAsync(port, garbage, shutdownSend: true);
+                    await SendRawAndReadUntilClosedAsync(port, garbage, shutdownSend: true);
                 }
             }
         }
@@ -330,16 +339,16 @@ public sealed class BadInputTests
         );
 
         var response = new ReadOnlySequence<byte>(
-            await SendRawAsync(
+            await SendRawAndReadUntilClosedAsync(
                 cluster.GetMemberClient(1).PeerPort,
                 handshake.WrittenSpan.ToArray(),
                 shutdownSend: false
             )
         );
-        Assert.Equal(FrameReadStatus.Complete, FrameCodec.TryRead(ref response, out _));
+        Assert.Equal(FrameReadStatus.Complete, PeerFrameCodec.TryRead(ref response, out _));
         Assert.True(response.IsEmpty, "The connection is closed behind the greeting.");
         await Eventually.TrueAsync("the refusal is logged", () =>
-            cluster.OrdoUpProcess.ErrorLines.Any(IsClusterMismatch)
+            cluster.OrdoUpProcess.ErrorLines.Any(IsClusterMismatchLogLine)
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }
@@ -355,8 +364,10 @@ public sealed class BadInputTests
         Directory.Move(otherCluster.GetDataDirectory(2), cluster.GetDataDirectory(2));
 
         cluster.StartMember(2);
-        await cluster.WaitForLeaderAsync();
-        await Eventually.TrueAsync("somebody says so", () => cluster.GetErrorLines(2).Any(IsClusterMismatch));
+        await cluster.WaitForLeaderIdAsync();
+        await Eventually.TrueAsync("somebody says so", () =>
+            cluster.GetMemberStderrLines(2).Any(IsClusterMismatchLogLine)
+        );
         Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
         Assert.Equal(1, (await cluster.GetMemberClient(3).NextIdsAsync("invoices")).FirstIssuedId);
     }
@@ -370,18 +381,15 @@ public sealed class BadInputTests
             .GetFiles(cluster.GetDataDirectory(3), "wal-*.log")
             .Order(StringComparer.Ordinal)
             .First();
-        IncrementFormatVersion(segment);
+        IncrementFileFormatVersion(segment);
 
         var process = cluster.StartMember(3);
         Assert.Equal(1, await process.WaitForExitAsync());
         Assert.Contains("start a newer ordo", process.ErrorLines[^1], StringComparison.Ordinal);
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
-        (await TestProcess.RunOrdoAsync(cluster.Folder, "serve", "--member", "4")).AssertSingleError(
-            2,
-            "member",
-            "'4'",
-            "1, 2, 3"
-        );
+        (
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "serve", "--member", "4")
+        ).AssertFailedWithOneErrorLine(2, "member", "'4'", "1, 2, 3");
     }
 
     [Fact]
@@ -389,8 +397,8 @@ public sealed class BadInputTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
-        await cluster.OrdoUpProcess.StopAsync();
-        Directory.Delete(Path.Combine(cluster.Folder, "ordo-data", "member-3"), recursive: true);
+        await cluster.OrdoUpProcess.TerminateAndWaitAsync();
+        Directory.Delete(Path.Combine(cluster.WorkingDirectory, "ordo-data", "member-3"), recursive: true);
 
         await cluster.RestartAsync(membersToAwait: [1, 2]);
         Assert.Equal(2, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
@@ -407,11 +415,11 @@ public sealed class BadInputTests
         Assert.True((await cluster.GetMemberClient(1).NextIdsAsync("invoices")).IsRetryable);
     }
 
-    private static bool IsClusterMismatch(string line) =>
+    private static bool IsClusterMismatchLogLine(string line) =>
         line.Contains(ClusterMismatchMessage, StringComparison.Ordinal);
 
     /// <summary>Raises the format number of a file, with the checksum that belongs to it.</summary>
-    private static void IncrementFormatVersion(string path)
+    private static void IncrementFileFormatVersion(string path)
     {
         using var file = File.Open(path, FileMode.Open);
         var prefix = new byte[16];
@@ -432,7 +440,7 @@ public sealed class BadInputTests
     /// Sends bytes to a port, and says when it is told to that nothing follows; gives what comes back until the other
     /// side ends the connection.
     /// </summary>
-    private static async Task<byte[]> SendRawAsync(int port, byte[] bytes, bool shutdownSend)
+    private static async Task<byte[]> SendRawAndReadUntilClosedAsync(int port, byte[] bytes, bool shutdownSend)
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);

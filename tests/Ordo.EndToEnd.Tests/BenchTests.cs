@@ -21,7 +21,7 @@ public sealed class BenchTests
     ];
 
     /// <summary>What only the founders measure with: <c>ordo</c> with more verbs.</summary>
-    private static readonly string BenchmarksExecutable = Repository.GetExecutablePath(
+    private static readonly string BenchmarksExecutablePath = Repository.GetExecutablePath(
         "Ordo.Benchmarks",
         "Ordo.Benchmarks"
     );
@@ -31,7 +31,9 @@ public sealed class BenchTests
     {
         using var folder = new TemporaryFolder();
         string[] bench = [.. ShortRunArguments, "1,8", "--data", "data", "--json"];
-        var report = ParseJson(Assert.Single((await TestProcess.RunOrdoAsync(folder.Path, bench)).AssertSuccess()));
+        var report = ParseJson(
+            Assert.Single((await TestChildProcess.RunOrdoAsync(folder.Path, bench)).AssertSuccess())
+        );
 
         var results = report.GetProperty("results").EnumerateArray().ToList();
         Assert.Equal([(1, "leader"), (1, "follower"), (8, "all")], results.Select(GetCallerCountAndTarget));
@@ -74,7 +76,7 @@ public sealed class BenchTests
     public async Task Benchmarks_a_running_cluster_and_removes_its_sequences()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        var servers = string.Join(',', cluster.MemberClients.Select(member => member.Address));
+        var servers = string.Join(',', cluster.MemberClients.Select(member => member.ApiAddress));
         var output = await cluster.RunOrdoAndGetOutputAsync([
             .. ShortRunArguments,
             "6",
@@ -93,9 +95,9 @@ public sealed class BenchTests
                 .. ShortRunArguments,
                 "6",
                 "--server",
-                $"{cluster.GetMemberClient(1).Address},{cluster.GetMemberClient(1).Address}",
+                $"{cluster.GetMemberClient(1).ApiAddress},{cluster.GetMemberClient(1).ApiAddress}",
             ])
-        ).AssertSingleError(1, "named twice");
+        ).AssertFailedWithOneErrorLine(1, "named twice");
     }
 
     [Fact]
@@ -161,17 +163,17 @@ public sealed class BenchTests
         }
 
         using var folder = new TemporaryFolder();
-        var program = command is ["etcd"] ? BenchmarksExecutable : Repository.OrdoExecutable;
+        var program = command is ["etcd"] ? BenchmarksExecutablePath : Repository.OrdoExecutablePath;
 
         // A group of its own, so that Ctrl-C reaches the members, too, and not these tests.
         string[] arguments = [.. command, "--seconds", "60", "--callers", "4", "--data", "."];
-        await using var bench = TestProcess.StartProcessGroup(folder.Path, program, arguments);
+        await using var bench = TestChildProcess.StartInNewProcessGroup(folder.Path, program, arguments);
         IReadOnlyList<int> processes = [];
         await Eventually.TrueAsync("each member has a log", () =>
             (processes = UnixProcess.GetDescendantProcessIds(bench.ProcessId)).Count == expectedProcesses
             && Directory.GetFiles(folder.Path, "wal-*", SearchOption.AllDirectories).Length >= 3
         );
-        Assert.Equal(1, await bench.InterruptGroupAsync());
+        Assert.Equal(1, await bench.InterruptGroupAndWaitAsync());
         Assert.Contains("Stopped before the end", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
         Assert.Empty(bench.OutputLines);
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
@@ -182,8 +184,8 @@ public sealed class BenchTests
     public async Task Interrupt_removes_the_sequences_from_a_running_cluster()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        await using var bench = TestProcess.StartOrdo(
-            cluster.Folder,
+        await using var bench = TestChildProcess.StartOrdo(
+            cluster.WorkingDirectory,
             "bench",
             "next",
             "--seconds",
@@ -191,12 +193,12 @@ public sealed class BenchTests
             "--callers",
             "4",
             "--server",
-            cluster.GetMemberClient(1).Address
+            cluster.GetMemberClient(1).ApiAddress
         );
         await Eventually.TrueAsync("it takes ids", async () =>
             (await cluster.RunOrdoAndGetOutputAsync("seq", "ls")).Count > 1
         );
-        Assert.Equal(1, await bench.StopAsync());
+        Assert.Equal(1, await bench.TerminateAndWaitAsync());
         Assert.Contains("Stopped before the end", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
         Assert.Equal(["name  last  step"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
     }
@@ -207,13 +209,13 @@ public sealed class BenchTests
         var invalidEnvironment = new Dictionary<string, string> { ["ORDO_ELECTION__TIMEOUTMINMS"] = "1" };
         using var folder = new TemporaryFolder();
         (
-            await TestProcess.RunAsync(
+            await TestChildProcess.RunAsync(
                 folder.Path,
-                Repository.OrdoExecutable,
+                Repository.OrdoExecutablePath,
                 ["bench", "next", "--data", "."],
                 invalidEnvironment
             )
-        ).AssertSingleError(1, "ended at its start: exit code 2: ", "election:timeoutMinMs");
+        ).AssertFailedWithOneErrorLine(1, "ended at its start: exit code 2: ", "election:timeoutMinMs");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
@@ -223,10 +225,9 @@ public sealed class BenchTests
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         var data = $"/dev/shm/ordo-e2e-{Guid.NewGuid():N}";
         await using var cluster = await OrdoUpCluster.StartAsync(1, "--data", data);
-        (await cluster.RunOrdoAsync("bench", "next", "--server", cluster.GetMemberClient(1).Address)).AssertSingleError(
-            1,
-            $"The data of {cluster.GetMemberClient(1).Address} is in memory (tmpfs)"
-        );
+        (
+            await cluster.RunOrdoAsync("bench", "next", "--server", cluster.GetMemberClient(1).ApiAddress)
+        ).AssertFailedWithOneErrorLine(1, $"The data of {cluster.GetMemberClient(1).ApiAddress} is in memory (tmpfs)");
         Directory.Delete(data, recursive: true);
     }
 
@@ -235,8 +236,8 @@ public sealed class BenchTests
     {
         Prerequisite.Require(Directory.Exists("/dev/shm"), "the directory /dev/shm");
         (
-            await TestProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--data", "/dev/shm/not-there")
-        ).AssertSingleError(1, "'/dev/shm/not-there' is in memory (tmpfs)", "--data");
+            await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--data", "/dev/shm/not-there")
+        ).AssertFailedWithOneErrorLine(1, "'/dev/shm/not-there' is in memory (tmpfs)", "--data");
         Assert.False(Directory.Exists("/dev/shm/not-there"));
     }
 
@@ -244,10 +245,9 @@ public sealed class BenchTests
     public async Task Missing_etcd_error_names_the_package_to_install()
     {
         var environment = new Dictionary<string, string> { ["PATH"] = "/nowhere" };
-        (await TestProcess.RunAsync(Path.GetTempPath(), BenchmarksExecutable, ["etcd"], environment)).AssertSingleError(
-            1,
-            "package etcd-server"
-        );
+        (
+            await TestChildProcess.RunAsync(Path.GetTempPath(), BenchmarksExecutablePath, ["etcd"], environment)
+        ).AssertFailedWithOneErrorLine(1, "package etcd-server");
     }
 
     [Theory]
@@ -265,24 +265,28 @@ public sealed class BenchTests
     [InlineData("host:port", "bench", "next", "--server", "nowhere")]
     [InlineData("--sekunden", "bench", "next", "--sekunden", "1")]
     public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
-        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertSingleError(2, "ordo: ", expectedError);
+        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
+            2,
+            "ordo: ",
+            expectedError
+        );
 
     [Fact]
     public async Task Unreachable_cluster_reports_one_error()
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         (
-            await TestProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")
-        ).AssertSingleError(1, $"127.0.0.1:{port}");
+            await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), "bench", "next", "--server", $"127.0.0.1:{port}")
+        ).AssertFailedWithOneErrorLine(1, $"127.0.0.1:{port}");
     }
 
     /// <summary>What one of the founders' benchmarks tells, which leaves nothing behind.</summary>
     private static async Task<JsonElement> RunBenchmarkAsync(params string[] arguments)
     {
         using var folder = new TemporaryFolder();
-        var result = await TestProcess.RunAsync(
+        var result = await TestChildProcess.RunAsync(
             folder.Path,
-            BenchmarksExecutable,
+            BenchmarksExecutablePath,
             [.. arguments, "--data", ".", "--json"]
         );
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));

@@ -12,16 +12,19 @@ public sealed class ClientConnectionTests
     {
         using var folder = new TemporaryFolder();
         var port = MemberPorts.AllocateBasePort(3);
-        await using var up = TestProcess.StartShell(folder.Path, $"ulimit -n 1024; exec ./ordo up --base-port {port}");
+        await using var up = TestChildProcess.StartShellCommand(
+            folder.Path,
+            $"ulimit -n 1024; exec ./ordo up --base-port {port}"
+        );
         await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
         await up.WaitForErrorLineAsync(line => line.Contains("may have 1024 files open", StringComparison.Ordinal));
-        Assert.Single(up.ErrorLines, OrdoServeCluster.IsWarningLogLine);
+        Assert.Single(up.ErrorLines, OrdoServeCluster.IsUnexpectedWarningLogLine);
 
         var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => OpenIdleConnectionAsync(port + 10)));
         await up.WaitForErrorLineAsync(line =>
             line.Contains("The API port has its 182 connections", StringComparison.Ordinal)
         );
-        var ids = await TestProcess.RunOrdoAsync(
+        var ids = await TestChildProcess.RunOrdoAsync(
             folder.Path,
             "next",
             "invoices",
@@ -58,7 +61,7 @@ public sealed class ClientConnectionTests
             client.LingerState = new LingerOption(enable: i % 4 < 2, seconds: 0); // Half of them with a reset.
         }
 
-        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync()); // What was under way has ended, and is told if it ever is.
+        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync()); // What was under way has ended, and is told if it ever is.
         Assert.DoesNotContain(cluster.OrdoUpProcess.ErrorLines, line =>
             line.Contains("Exception", StringComparison.Ordinal)
         );

@@ -31,7 +31,7 @@ public sealed partial class DocumentedCommandsTests
     public async Task Every_documented_command_succeeds_and_prints_the_documented_output(string pages)
     {
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutablePath);
         await using var terminal = new TerminalSession(folder.Path, MemberPorts.AllocateBasePort(3));
         var blocks = pages.Split(' ').SelectMany(ReadShellBlocks).ToList();
         if (
@@ -98,9 +98,9 @@ public sealed partial class DocumentedCommandsTests
                 "--ids 2000"
             );
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutablePath);
         var output = (
-            await TestProcess.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])
+            await TestChildProcess.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])
         ).AssertSuccess();
         Assert.Contains(output, line => line.Contains("lost or doubled", StringComparison.Ordinal));
     }
@@ -110,7 +110,7 @@ public sealed partial class DocumentedCommandsTests
     {
         var help = string.Join(
             '\n',
-            (await TestProcess.RunAsync(Repository.Root, "/bin/bash", ["test", "--help"])).AssertSuccess()
+            (await TestChildProcess.RunAsync(Repository.Root, "/bin/bash", ["test", "--help"])).AssertSuccess()
         );
         var projects = Directory.GetDirectories(Path.Combine(Repository.Root, "tests"));
         foreach (
@@ -151,7 +151,10 @@ public sealed partial class DocumentedCommandsTests
     private static IEnumerable<(IReadOnlyList<string> Commands, string ExpectedOutput)> ReadShellBlocks(string page) =>
         from Match block in ShellBlockRegex()
             .Matches(File.ReadAllText(Path.Combine(Repository.Root, page)).ReplaceLineEndings("\n"))
-        let lines = block.Groups["commands"].Value.Split('\n').Select(line => CommentRegex().Replace(line, "").Trim())
+        let lines = block
+            .Groups["commands"]
+            .Value.Split('\n')
+            .Select(line => ShellCommentRegex().Replace(line, "").Trim())
         select (
             (IReadOnlyList<string>)[.. lines.Where(line => line.Length > 0)],
             block.Groups["output"].Value.TrimEnd('\n')
@@ -168,7 +171,7 @@ public sealed partial class DocumentedCommandsTests
     private static partial Regex ShellBlockRegex();
 
     [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
-    private static partial Regex CommentRegex();
+    private static partial Regex ShellCommentRegex();
 
     [GeneratedRegex(@"\d{4}-\d\d-\d\dT[\d:.]+Z", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex TimestampRegex();
@@ -191,14 +194,14 @@ public sealed partial class DocumentedCommandsTests
         RegexOptions.None,
         RegexDefaults.TimeoutMs
     )]
-    private static partial Regex PendingPromptRegex();
+    private static partial Regex UnansweredPromptRegex();
 
     /// <summary>
     /// Somebody who follows a page: the cluster runs in one terminal, everything else is typed in another one.
     /// </summary>
     private sealed class TerminalSession(string folder, int basePort) : IAsyncDisposable
     {
-        private TestProcess? _ordoUpProcess;
+        private TestChildProcess? _ordoUpProcess;
 
         private Dictionary<string, string> EnvironmentVariables =>
             new()
@@ -214,15 +217,19 @@ public sealed partial class DocumentedCommandsTests
         {
             if (command.StartsWith(OrdoUpCommandLine, StringComparison.Ordinal))
             {
-                await StopAsync();
-                _ordoUpProcess = TestProcess.Start(folder, "/bin/sh", ["-c", $"exec {command} --base-port {basePort}"]);
+                await StopOrdoUpAsync();
+                _ordoUpProcess = TestChildProcess.Start(
+                    folder,
+                    "/bin/sh",
+                    ["-c", $"exec {command} --base-port {basePort}"]
+                );
                 await _ordoUpProcess.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
                 return [];
             }
 
             if (command.EndsWith(WatchOption, StringComparison.Ordinal))
             {
-                return await RunUntilFirstLineAsync(command);
+                return await RunUntilFirstOutputLineAsync(command);
             }
 
             var localCommand = DefaultPortRegex()
@@ -232,7 +239,7 @@ public sealed partial class DocumentedCommandsTests
                 .Where(line => line.StartsWith(InteractiveClientPrompt, StringComparison.Ordinal))
                 .Select(line => line[InteractiveClientPrompt.Length..]);
             var input = string.Concat(inputLines.Select(inputLine => inputLine + '\n'));
-            var result = await TestProcess.RunAsync(
+            var result = await TestChildProcess.RunAsync(
                 folder,
                 "/bin/sh",
                 ["-c", localCommand],
@@ -243,9 +250,9 @@ public sealed partial class DocumentedCommandsTests
         }
 
         /// <summary>Types a command that goes on until Ctrl-C, which comes with the first line it prints.</summary>
-        private async Task<IReadOnlyList<string>> RunUntilFirstLineAsync(string command)
+        private async Task<IReadOnlyList<string>> RunUntilFirstOutputLineAsync(string command)
         {
-            await using var process = TestProcess.Start(
+            await using var process = TestChildProcess.Start(
                 folder,
                 "/bin/sh",
                 ["-c", $"exec {command}"],
@@ -261,7 +268,7 @@ public sealed partial class DocumentedCommandsTests
         {
             foreach (var inputLine in inputLines)
             {
-                var prompt = PendingPromptRegex().Match(output);
+                var prompt = UnansweredPromptRegex().Match(output);
                 output = output.Insert(prompt.Index + prompt.Length, inputLine + '\n');
             }
 
@@ -270,15 +277,15 @@ public sealed partial class DocumentedCommandsTests
 
         public async ValueTask DisposeAsync()
         {
-            await StopAsync();
+            await StopOrdoUpAsync();
             await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(basePort, 3));
         }
 
-        private async Task StopAsync()
+        private async Task StopOrdoUpAsync()
         {
             if (_ordoUpProcess is not null)
             {
-                Assert.Equal(0, await _ordoUpProcess.StopAsync());
+                Assert.Equal(0, await _ordoUpProcess.TerminateAndWaitAsync());
                 await _ordoUpProcess.DisposeAsync();
                 _ordoUpProcess = null;
             }

@@ -25,12 +25,12 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync(3);
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings, cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
         await using var client = new OrdoClient(
             new OrdoClientOptions
             {
-                Endpoints = [.. cluster.MemberClients.Select(member => member.Address)],
+                Endpoints = [.. cluster.MemberClients.Select(member => member.ApiAddress)],
                 Timeout = Eventually.DefaultTimeout,
             }
         );
@@ -54,8 +54,8 @@ public sealed class EtcdBackendTests
                 await cluster.KillMemberAsync(member.MemberId);
                 await etcd.KillServerAsync(member.MemberId - 1); // One of them leads.
                 await WaitForAllCallersToProgressAsync();
-                await etcd.RunEtcdctlAsync("put", "somebody-else", "writes, too");
-                await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
+                await etcd.RunEtcdctlWithRetryAsync("put", "somebody-else", "writes, too");
+                await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
                 etcd.StartServer(member.MemberId - 1);
                 cluster.StartMember(member.MemberId);
                 await cluster.WaitUntilReadyAsync();
@@ -77,8 +77,8 @@ public sealed class EtcdBackendTests
 
         await Task.WhenAll(callerTasks);
         var history = new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
-        history.AssertGapFree();
-        history.AssertRealTimeOrder();
+        history.AssertIdsAreUniqueAndGapFree();
+        history.AssertIdsFollowRealTimeOrder();
         Assert.Equal(
             history.CallCount + 1,
             await client.GetSequence(SequenceName).NextAsync(TestContext.Current.CancellationToken)
@@ -102,7 +102,7 @@ public sealed class EtcdBackendTests
             )
             {
                 Assert.True(
-                    read.Json.GetProperty("last").GetInt64() >= id,
+                    read.BodyJson.GetProperty("last").GetInt64() >= id,
                     $"After id {id} member {reader.MemberId} says {read.Body}"
                 );
                 reads[reader.MemberId - 1]++;
@@ -121,11 +121,11 @@ public sealed class EtcdBackendTests
             "--backend",
             "etcd",
             "--etcd",
-            etcd.ClientAddresses
+            etcd.CommaSeparatedClientEndpoints
         );
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", SequenceName));
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "hello"));
-        Assert.NotEmpty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/"));
+        Assert.NotEmpty(await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "ordo/log/"));
         await cluster.RestartAsync();
         Assert.Equal(2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
         Assert.Equal(
@@ -135,7 +135,7 @@ public sealed class EtcdBackendTests
                 "read",
                 "news",
                 "--server",
-                cluster.GetMemberClient(2).Address
+                cluster.GetMemberClient(2).ApiAddress
             )
         );
     }
@@ -145,17 +145,17 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendNewRequestsAsync(cluster.MemberClients);
-        UnixProcess.Suspend(cluster.GetProcess(2).ProcessId);
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
+        UnixProcess.Suspend(cluster.GetMemberProcess(2).ProcessId);
         await etcd.KillServerAsync(0); // Or the news would wait in its socket.
         etcd.StartServer(0);
         await cluster.WaitUntilReadyAsync(1);
-        await requests.SendNewRequestsAsync([cluster.GetMemberClient(1)]);
-        await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
-        UnixProcess.Resume(cluster.GetProcess(2).ProcessId);
+        await requests.SendAndRecordNewRequestsAsync([cluster.GetMemberClient(1)]);
+        await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
+        UnixProcess.Resume(cluster.GetMemberProcess(2).ProcessId);
         await cluster.WaitUntilReadyAsync(2);
         await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMemberClient(2)]);
     }
@@ -165,10 +165,10 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync(3);
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendNewRequestsAsync(cluster.MemberClients);
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
         await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
 
         await cluster.KillMemberAsync(2);
@@ -176,7 +176,7 @@ public sealed class EtcdBackendTests
         await requests.AssertRetriesReturnSameIdsAsync([cluster.GetMemberClient(1), cluster.GetMemberClient(3)]);
         cluster.StartMember(2);
         await cluster.WaitUntilReadyAsync();
-        await requests.SendNewRequestsAsync(cluster.MemberClients);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
 
         await etcd.KillServerAsync(1); // No majority is left.
         var response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "lost");
@@ -202,16 +202,16 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings, cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendNewRequestsAsync(cluster.MemberClients);
-        await etcd.RunEtcdctlAsync("put", "somebody-else", "writes, too");
-        await FillUntilLogTrimmedAsync(etcd, cluster);
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
+        await etcd.RunEtcdctlWithRetryAsync("put", "somebody-else", "writes, too");
+        await AllocateIdsUntilLogTrimmedAsync(etcd, cluster);
 
         await cluster.KillMemberAsync(3);
-        await requests.SendNewRequestsAsync([cluster.GetMemberClient(1), cluster.GetMemberClient(2)]);
-        await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}"); // By somebody else, who knows nothing of members.
+        await requests.SendAndRecordNewRequestsAsync([cluster.GetMemberClient(1), cluster.GetMemberClient(2)]);
+        await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}"); // By somebody else, who knows nothing of members.
         cluster.StartMember(3);
         await cluster.WaitUntilReadyAsync();
         await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
@@ -229,14 +229,14 @@ public sealed class EtcdBackendTests
             membersToStart: 3,
             prepare: cluster =>
             {
-                etcd.ConfigureAsBackend(cluster);
-                configPath = Path.Combine(cluster.Folder, "ordo.json");
+                etcd.ConfigureAsOrdoBackend(cluster);
+                configPath = Path.Combine(cluster.WorkingDirectory, "ordo.json");
                 SetMembers([1, 2, 3]);
             }
         );
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendNewRequestsAsync(cluster.MemberClients.Take(3).ToList());
-        await FillUntilLogTrimmedAsync(etcd, cluster);
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients.Take(3).ToList());
+        await AllocateIdsUntilLogTrimmedAsync(etcd, cluster);
 
         await Task.WhenAll(cluster.KillMemberAsync(1), cluster.KillMemberAsync(2), cluster.KillMemberAsync(3)); // The disk of the third one is lost.
         SetMembers([1, 2, 4]);
@@ -249,8 +249,8 @@ public sealed class EtcdBackendTests
             cluster.GetMemberClient(2),
         ];
         await requests.AssertRetriesReturnSameIdsAsync(members);
-        await requests.SendNewRequestsAsync(members);
-        Assert.Empty(await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/snapshot/"));
+        await requests.SendAndRecordNewRequestsAsync(members);
+        Assert.Empty(await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "ordo/snapshot/"));
 
         void SetMembers(int[] members)
         {
@@ -271,23 +271,27 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
-        await etcd.RunEtcdctlAsync("snapshot", "save", "old");
+        await etcd.RunEtcdctlWithRetryAsync("snapshot", "save", "old");
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         await cluster.GetMemberClient(3).SendAsync(HttpMethod.Get, $"v1/sequences/{SequenceName}"); // It has the second one, too.
-        await cluster.GetProcess(3).StopAsync();
+        await cluster.GetMemberProcess(3).TerminateAndWaitAsync();
         Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap")); // It leaves no log behind.
-        await etcd.RestoreSnapshotAsync("old");
-        Assert.Equal(1, await cluster.GetProcess(1).WaitForExitAsync());
-        Assert.Contains("it was set back to an older snapshot", cluster.GetErrorLines(1)[^1], StringComparison.Ordinal);
+        await etcd.RestartFromSnapshotAsync("old");
+        Assert.Equal(1, await cluster.GetMemberProcess(1).WaitForExitAsync());
+        Assert.Contains(
+            "it was set back to an older snapshot",
+            cluster.GetMemberStderrLines(1)[^1],
+            StringComparison.Ordinal
+        );
         foreach (var member in new[] { 1, 3, 3 }) // Whatever starts them again, they have not forgotten.
         {
             Assert.Equal(1, await cluster.StartMember(member).WaitForExitAsync());
             Assert.Contains(
                 "it was set back to an older snapshot",
-                cluster.GetErrorLines(member)[^1],
+                cluster.GetMemberStderrLines(member)[^1],
                 StringComparison.Ordinal
             );
         }
@@ -312,20 +316,20 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, count: 50);
-        await etcd.RunEtcdctlAsync("snapshot", "save", "old");
+        await etcd.RunEtcdctlWithRetryAsync("snapshot", "save", "old");
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
-        var newestBatch = (await etcd.RunEtcdctlAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(line =>
-            line.Length > 0
+        var newestBatch = (await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(
+            line => line.Length > 0
         )["ordo/log/".Length..];
         await Eventually.TrueAsync("the member has noted its newest batch", () =>
             File.ReadAllText(Path.Combine(cluster.GetDataDirectory(1), "etcd"))
                 .Contains(newestBatch, StringComparison.Ordinal)
         );
         await cluster.KillMemberAsync(1);
-        await etcd.RestoreSnapshotAsync("old");
+        await etcd.RestartFromSnapshotAsync("old");
         Assert.Equal(1, await cluster.StartMember(1).WaitForExitAsync());
 
         await RecoverClusterUnderNewPrefixAsync(etcd, cluster);
@@ -339,14 +343,14 @@ public sealed class EtcdBackendTests
     {
         using var folder = new TemporaryFolder();
         (
-            await TestProcess.RunOrdoAsync(folder.Path, "up", "--backend", "etcd", "--etcd", "localhost")
-        ).AssertSingleError(2, "--etcd is 'localhost'; allowed: host:port");
+            await TestChildProcess.RunOrdoAsync(folder.Path, "up", "--backend", "etcd", "--etcd", "localhost")
+        ).AssertFailedWithOneErrorLine(2, "--etcd is 'localhost'; allowed: host:port");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
         await using var cluster = await OrdoServeCluster.StartAsync(1, membersToStart: 0);
         foreach (var prefix in new[] { "team", "team/log/" })
         {
-            var result = await TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            var result = await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 "serve",
                 "--member",
                 "1",
@@ -357,7 +361,7 @@ public sealed class EtcdBackendTests
                 "--set",
                 $"etcd:prefix={prefix}"
             );
-            result.AssertSingleError(2, "a text that ends with /");
+            result.AssertFailedWithOneErrorLine(2, "a text that ends with /");
         }
     }
 
@@ -366,7 +370,7 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster, ("maxBytes", 16 * 1024 * 1024))
+            etcd.ConfigureAsOrdoBackend(cluster, ("maxBytes", 16 * 1024 * 1024))
         );
         MemberHttpResponse? response = null;
         await Eventually.TrueAsync("commands are refused", async () =>
@@ -375,15 +379,15 @@ public sealed class EtcdBackendTests
                 Enumerable
                     .Range(0, 50)
                     .Select(number =>
-                        etcd.RunEtcdctlAsync("put", $"somebody-else-{number % 2}", new string('x', 100_000))
+                        etcd.RunEtcdctlWithRetryAsync("put", $"somebody-else-{number % 2}", new string('x', 100_000))
                     )
             );
             response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
             return response.StatusCode == HttpStatusCode.ServiceUnavailable;
         });
         Assert.Contains("--auto-compaction-retention", response!.Body, StringComparison.Ordinal);
-        await etcd.RunEtcdctlAsync("del", "--prefix", "somebody-else");
-        await etcd.RunEtcdctlAsync("compact", $"{await etcd.GetRevisionAsync()}");
+        await etcd.RunEtcdctlWithRetryAsync("del", "--prefix", "somebody-else");
+        await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
         await Eventually.TrueAsync("commands are taken again", async () =>
             (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).StatusCode == HttpStatusCode.OK
         );
@@ -393,9 +397,9 @@ public sealed class EtcdBackendTests
     public async Task Authenticates_to_etcd_with_a_certificate_and_a_user()
     {
         await using var etcd = await EtcdTestCluster.StartAsync(isSecure: true);
-        await etcd.EnableAuthAsync("root:everything", "ordo:secret", prefix: "team/");
+        await etcd.CreateUsersAndEnableAuthAsync("root:everything", "ordo:secret", prefix: "team/");
         await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
-            etcd.ConfigureAsBackend(
+            etcd.ConfigureAsOrdoBackend(
                 cluster,
                 ("prefix", "team/"),
                 ("user", "ordo:secret"),
@@ -407,8 +411,8 @@ public sealed class EtcdBackendTests
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
         Assert.Equal(2, (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId);
         await cluster.KillMemberAsync(1);
-        var result = await TestProcess.RunOrdoAsync(
-            cluster.Folder,
+        var result = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
             "serve",
             "--member",
             "1",
@@ -428,7 +432,7 @@ public sealed class EtcdBackendTests
         var settings = new Dictionary<string, string>
         {
             ["Ordo__backend"] = "etcd",
-            ["Ordo__etcd__servers"] = etcd.ClientAddresses,
+            ["Ordo__etcd__servers"] = etcd.CommaSeparatedClientEndpoints,
             ["Count"] = "2",
             ["Interval"] = "00:00:00.01",
         };
@@ -437,7 +441,7 @@ public sealed class EtcdBackendTests
             ["ticket 1", "ticket 2"],
             FilterTicketLines(
                 (
-                    await TestProcess.RunAsync(
+                    await TestChildProcess.RunAsync(
                         folder.Path,
                         Repository.GetExecutablePath("Worker", "Worker"),
                         arguments,
@@ -450,7 +454,7 @@ public sealed class EtcdBackendTests
             ["ticket 3", "ticket 4"],
             FilterTicketLines(
                 (
-                    await TestProcess.RunAsync(
+                    await TestChildProcess.RunAsync(
                         folder.Path,
                         Repository.GetExecutablePath("Worker", "Worker"),
                         arguments,
@@ -469,12 +473,12 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         await cluster.KillMemberAsync(1);
-        var result = await TestProcess.RunOrdoAsync(
-            cluster.Folder,
+        var result = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
             "serve",
             "--member",
             "1",
@@ -488,8 +492,8 @@ public sealed class EtcdBackendTests
             StringComparison.Ordinal
         );
         (
-            await TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 "serve",
                 "--member",
                 "1",
@@ -498,7 +502,7 @@ public sealed class EtcdBackendTests
                 "--set",
                 "etcd:servers="
             )
-        ).AssertSingleError(1, "comes from an etcd: start it with --backend etcd");
+        ).AssertFailedWithOneErrorLine(1, "comes from an etcd: start it with --backend etcd");
     }
 
     [Fact]
@@ -506,11 +510,11 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
         await cluster.KillMemberAsync(1);
-        var result = await TestProcess.RunOrdoAsync(
-            cluster.Folder,
+        var result = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
             "serve",
             "--member",
             "1",
@@ -530,11 +534,11 @@ public sealed class EtcdBackendTests
         var members =
             $$"""[{"id":1,"address":"127.0.0.1","apiPort":{{basePort}},"peerPort":{{basePort + 1}},"data":"a"},{"id":2,"address":"127.0.0.1","apiPort":{{basePort + 2}},"peerPort":{{basePort + 3}},"data":"b"}]""";
         File.WriteAllText(
-            Path.Combine(cluster.Folder, "other.json"),
-            $$"""{"cluster":{"members":{{members}} },"backend":"etcd","etcd":{"servers":"{{etcd.ClientAddresses}}"} }"""
+            Path.Combine(cluster.WorkingDirectory, "other.json"),
+            $$"""{"cluster":{"members":{{members}} },"backend":"etcd","etcd":{"servers":"{{etcd.CommaSeparatedClientEndpoints}}"} }"""
         );
-        var second = await TestProcess.RunOrdoAsync(
-            cluster.Folder,
+        var second = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
             "serve",
             "--config",
             "other.json",
@@ -556,17 +560,17 @@ public sealed class EtcdBackendTests
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(
             2,
-            prepare: starting => etcd.ConfigureAsBackend(starting),
+            prepare: starting => etcd.ConfigureAsOrdoBackend(starting),
             membersToStart: 1
         );
         cluster.SetConfigSection(
             "etcd",
-            new JsonObject { ["servers"] = etcd.ClientAddresses, ["prefix"] = "mistyped/" }
+            new JsonObject { ["servers"] = etcd.CommaSeparatedClientEndpoints, ["prefix"] = "mistyped/" }
         );
         cluster.StartMember(2);
         await Eventually.TrueAsync("member 2 reports its peer", () =>
             cluster
-                .GetErrorLines(2)
+                .GetMemberStderrLines(2)
                 .Any(line => line.Contains("member 1 already belongs to one", StringComparison.Ordinal))
         );
         Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
@@ -579,14 +583,16 @@ public sealed class EtcdBackendTests
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(
             2,
-            prepare: starting => etcd.ConfigureAsBackend(starting),
+            prepare: starting => etcd.ConfigureAsOrdoBackend(starting),
             membersToStart: 0
         );
         using var stalledPeer = new TcpListener(IPAddress.Loopback, cluster.GetMemberClient(2).PeerPort);
         stalledPeer.Start();
         cluster.StartMember(1);
         await Eventually.TrueAsync("member 1 reports its peer", () =>
-            cluster.GetErrorLines(1).Any(line => line.Contains("member 2 may belong to one", StringComparison.Ordinal))
+            cluster
+                .GetMemberStderrLines(1)
+                .Any(line => line.Contains("member 2 may belong to one", StringComparison.Ordinal))
         );
         Assert.False(await cluster.GetMemberClient(1).IsReadyAsync());
 
@@ -601,10 +607,10 @@ public sealed class EtcdBackendTests
         await etcd.KillServerAsync(0);
         await using var cluster = await OrdoServeCluster.StartAsync(
             2,
-            prepare: cluster => etcd.ConfigureAsBackend(cluster),
+            prepare: cluster => etcd.ConfigureAsOrdoBackend(cluster),
             membersToStart: 0
         );
-        await using var waitingMember = TestProcess.StartOrdo(cluster.Folder, "serve", "--member", "2");
+        await using var waitingMember = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "serve", "--member", "2");
         await AssertReportedAsync("whether etcd:servers is right");
         etcd.StartServer(0);
         await AssertReportedAsync("See whether etcd:prefix is right");
@@ -625,10 +631,12 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
         await cluster.KillMemberAsync(1);
-        (await TestProcess.RunAsync(cluster.Folder, "cp", ["-r", cluster.GetDataDirectory(1), "copy"])).AssertSuccess();
+        (
+            await TestChildProcess.RunAsync(cluster.WorkingDirectory, "cp", ["-r", cluster.GetDataDirectory(1), "copy"])
+        ).AssertSuccess();
         for (var start = 0; start < 2; start++)
         {
             cluster.StartMember(1);
@@ -636,7 +644,14 @@ public sealed class EtcdBackendTests
             await cluster.KillMemberAsync(1);
         }
 
-        var result = await TestProcess.RunOrdoAsync(cluster.Folder, "serve", "--member", "1", "--data", "copy");
+        var result = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
+            "serve",
+            "--member",
+            "1",
+            "--data",
+            "copy"
+        );
         Assert.Equal(1, result.ExitCode);
         Assert.Contains("an older copy of the directory of member 1", result.ErrorLines[^1], StringComparison.Ordinal);
     }
@@ -646,14 +661,14 @@ public sealed class EtcdBackendTests
     {
         await using var etcd = await EtcdTestCluster.StartAsync();
         await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
-            etcd.ConfigureAsBackend(cluster)
+            etcd.ConfigureAsOrdoBackend(cluster)
         );
         await cluster.KillMemberAsync(1);
-        await etcd.RunEtcdctlAsync("put", "ordo/clock", "1000000"); // As after years in which no member ran.
+        await etcd.RunEtcdctlWithRetryAsync("put", "ordo/clock", "1000000"); // As after years in which no member ran.
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstIssuedId);
-        await cluster.GetProcess(1).StopAsync();
+        await cluster.GetMemberProcess(1).TerminateAndWaitAsync();
 
         await RecoverClusterUnderNewPrefixAsync(etcd, cluster);
         cluster.StartMember(1);
@@ -663,7 +678,7 @@ public sealed class EtcdBackendTests
     }
 
     /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
-    private static Task FillUntilLogTrimmedAsync(EtcdTestCluster etcd, OrdoServeCluster cluster) =>
+    private static Task AllocateIdsUntilLogTrimmedAsync(EtcdTestCluster etcd, OrdoServeCluster cluster) =>
         Eventually.TrueAsync("the log is cut", async () =>
         {
             await Task.WhenAll(
@@ -681,11 +696,11 @@ public sealed class EtcdBackendTests
     /// <summary>Has what the first member holds go on below another prefix, ten ids further.</summary>
     private static async Task RecoverClusterUnderNewPrefixAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
     {
-        Directory.Move(cluster.GetDataDirectory(1), $"{cluster.Folder}/left");
-        etcd.ConfigureAsBackend(cluster, ("prefix", "again/"));
+        Directory.Move(cluster.GetDataDirectory(1), $"{cluster.WorkingDirectory}/left");
+        etcd.ConfigureAsOrdoBackend(cluster, ("prefix", "again/"));
         (
-            await TestProcess.RunOrdoAsync(
-                cluster.Folder,
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
                 "cluster",
                 "recover",
                 "left",

@@ -18,12 +18,12 @@ public sealed class FullDiskTests
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallSegmentSettings, cluster =>
             disk = cluster.MountSmallDisk(1, mebibytes: 12)
         );
-        var (ids, unresolvedKeys) = await FillDiskAsync(cluster);
+        var (ids, unresolvedKeys) = await AllocateIdsUntilDiskFullAsync(cluster);
 
         var rejected = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, rejected.StatusCode);
         Assert.Contains("disk of this member is full. Free space", rejected.Body, StringComparison.Ordinal);
-        await Eventually.TrueAsync("another member leads", async () => await cluster.WaitForLeaderAsync() != 1);
+        await Eventually.TrueAsync("another member leads", async () => await cluster.WaitForLeaderIdAsync() != 1);
         foreach (var key in unresolvedKeys)
         {
             // What was under way when the disk got full is told as unknown, and asking again with its key settles it.
@@ -51,19 +51,19 @@ public sealed class FullDiskTests
         using var folder = new TemporaryFolder();
         var port = MemberPorts.AllocateBasePort(1);
         using var disk = TmpfsDisk.MountAt(Path.Combine(folder.Path, "ordo-data"), 4);
-        var up = await TestProcess.RunOrdoAsync(folder.Path, "up", "--members", "1", "--base-port", $"{port}");
+        var up = await TestChildProcess.RunOrdoAsync(folder.Path, "up", "--members", "1", "--base-port", $"{port}");
         Assert.StartsWith(
             "member 1 ended: No space left on the disk for 'wal-",
             up.OutputLines[^1],
             StringComparison.Ordinal
         );
         Assert.Contains(
-            $". Once that is mended, start it again with: {Repository.OrdoExecutable} serve --config ",
+            $". Once that is mended, start it again with: {Repository.OrdoExecutablePath} serve --config ",
             up.OutputLines[^1],
             StringComparison.Ordinal
         );
-        (up with { OutputLines = [] }).AssertSingleError(1, "data stays");
-        var serve = await TestProcess.RunOrdoAsync(
+        (up with { OutputLines = [] }).AssertFailedWithOneErrorLine(1, "data stays");
+        var serve = await TestChildProcess.RunOrdoAsync(
             folder.Path,
             "serve",
             "--config",
@@ -79,7 +79,9 @@ public sealed class FullDiskTests
     /// Asks member 1 with long keys until it refuses: the number of ids that were given, and the keys whose outcome it
     /// does not know.
     /// </summary>
-    private static async Task<(long Ids, string[] UnresolvedKeys)> FillDiskAsync(OrdoServeCluster cluster)
+    private static async Task<(long Ids, string[] UnresolvedKeys)> AllocateIdsUntilDiskFullAsync(
+        OrdoServeCluster cluster
+    )
     {
         var ids = 0L;
         var unresolvedKeys = new List<string>();

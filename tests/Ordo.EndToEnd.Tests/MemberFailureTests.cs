@@ -13,15 +13,18 @@ public sealed class MemberFailureTests
     public async Task New_leader_is_elected_before_the_election_timeout_after_a_crash()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: ConfigureLongElectionTimeout);
-        var leader = await cluster.WaitForLeaderAsync();
+        var leader = await cluster.WaitForLeaderIdAsync();
         Assert.All(cluster.MemberClients, member =>
-            Assert.DoesNotContain(cluster.GetErrorLines(member.MemberId), OrdoServeCluster.IsWarningLogLine)
+            Assert.DoesNotContain(
+                cluster.GetMemberStderrLines(member.MemberId),
+                OrdoServeCluster.IsUnexpectedWarningLogLine
+            )
         );
 
         await cluster.KillMemberAsync(leader);
         var others = cluster.MemberClients.Where(member => member.MemberId != leader).ToList();
         var newLeader = await MemberHttpClient
-            .WaitForLeaderAsync(others)
+            .WaitForLeaderIdAsync(others)
             .WaitAsync(FailoverTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(1, (await cluster.GetMemberClient(newLeader).NextIdsAsync("invoices")).FirstIssuedId);
     }

@@ -57,13 +57,16 @@ public sealed class MembershipTests
                     "election",
                     new JsonObject { ["timeoutMinMs"] = 3000, ["timeoutMaxMs"] = 4000 }
                 );
-                LimitInitialMembers(cluster, count: 3);
+                LimitConfigToInitialMembers(cluster, count: 3);
             },
             membersToStart: 3
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
         var address = $"127.0.0.1:{cluster.GetMemberClient(4).PeerPort}";
-        (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(1, $"No member answers at {address}");
+        (await RunClusterCommandAsync(cluster, "add", address)).AssertFailedWithOneErrorLine(
+            1,
+            $"No member answers at {address}"
+        );
 
         cluster.StartMember(4, bootstrap: false);
         await Eventually.TrueAsync("member 4 has found the cluster", () =>
@@ -76,7 +79,7 @@ public sealed class MembershipTests
         );
         await cluster.WaitUntilReadyAsync(4);
         Assert.Equal(2, (await cluster.GetMemberClient(4).NextIdsAsync("invoices")).FirstIssuedId);
-        (await RunClusterCommandAsync(cluster, "add", address)).AssertSingleError(
+        (await RunClusterCommandAsync(cluster, "add", address)).AssertFailedWithOneErrorLine(
             1,
             "Member 4 belongs to the cluster already"
         );
@@ -86,11 +89,11 @@ public sealed class MembershipTests
             StringComparison.Ordinal
         );
 
-        (await RunClusterCommandAsync(cluster, "replace", "4")).AssertSingleError(
+        (await RunClusterCommandAsync(cluster, "replace", "4")).AssertFailedWithOneErrorLine(
             1,
             "is there with its directory: there is nothing to replace"
         );
-        (await RunClusterCommandAsync(cluster, "remove", "9")).AssertSingleError(
+        (await RunClusterCommandAsync(cluster, "remove", "9")).AssertFailedWithOneErrorLine(
             1,
             "There is no member 9; the cluster has 1, 2, 3, 4."
         );
@@ -115,7 +118,7 @@ public sealed class MembershipTests
         );
         var servers = $"{follower.Urls.Single()},{leader.Urls.Single()}";
 
-        var promoted = await TestProcess.RunOrdoAsync(
+        var promoted = await TestChildProcess.RunOrdoAsync(
             Path.GetTempPath(),
             "cluster",
             "promote",
@@ -130,7 +133,7 @@ public sealed class MembershipTests
         {
             var builder = WebApplication.CreateSlimBuilder();
             builder.Logging.ClearProviders();
-            builder.WebHost.UseUrls($"http://127.0.0.1:{FreePorts.AllocateTcp()}");
+            builder.WebHost.UseUrls($"http://127.0.0.1:{TestPortAllocator.AllocateTcp()}");
             var member = builder.Build();
             member.MapPost("/v1/cluster/members", () => responseToChange);
             member.MapGet("/v1/cluster", () =>
@@ -147,12 +150,12 @@ public sealed class MembershipTests
         await using var cluster = await OrdoServeCluster.StartAsync(3);
         await cluster.KillMemberAsync(3);
         var newPort = MemberPorts.AllocateBasePort(1);
-        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;
         var entry = file["cluster"]!["members"]![2]!;
         (entry["apiPort"], entry["peerPort"]) = (newPort, newPort + 2);
         await File.WriteAllTextAsync(
-            Path.Combine(cluster.Folder, "ordo-all.json"),
+            Path.Combine(cluster.WorkingDirectory, "ordo-all.json"),
             file.ToJsonString(),
             TestContext.Current.CancellationToken
         );
@@ -161,7 +164,7 @@ public sealed class MembershipTests
         using var movedMember = new MemberHttpClient(3, $"127.0.0.1:{newPort}");
         await Eventually.TrueAsync("the member is ready where it is now", movedMember.IsReadyAsync);
         Assert.Equal(1, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
-        var leader = await MemberHttpClient.WaitForLeaderAsync([
+        var leader = await MemberHttpClient.WaitForLeaderIdAsync([
             cluster.GetMemberClient(1),
             cluster.GetMemberClient(2),
             movedMember,
@@ -174,8 +177,10 @@ public sealed class MembershipTests
     public async Task TLS_is_enabled_by_a_rolling_restart_and_then_required()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3);
-        (await TestProcess.RunOrdoAsync(cluster.Folder, "certs", "dev", "--out", "certs")).AssertSuccess();
-        var path = Path.Combine(cluster.Folder, "ordo.json");
+        (
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "certs", "dev", "--out", "certs")
+        ).AssertSuccess();
+        var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var file = JsonNode.Parse(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken))!;
         file["tls"] = new JsonObject
         {
@@ -184,25 +189,25 @@ public sealed class MembershipTests
             ["ca"] = "certs/ca.pem",
         };
         await File.WriteAllTextAsync(
-            Path.Combine(cluster.Folder, "ordo-all.json"),
+            Path.Combine(cluster.WorkingDirectory, "ordo-all.json"),
             file.ToJsonString(),
             TestContext.Current.CancellationToken
         );
         var environment = new Dictionary<string, string>
         {
-            ["SSL_CERT_FILE"] = Path.Combine(cluster.Folder, "certs", "ca.pem"),
+            ["SSL_CERT_FILE"] = Path.Combine(cluster.WorkingDirectory, "certs", "ca.pem"),
         };
         for (var id = 1; id <= 3; id++)
         {
             await cluster.KillMemberAsync(id);
             cluster.StartMember(id, bootstrap: false);
             await Eventually.TrueAsync($"member {id} listens", () =>
-                cluster.GetErrorLines(id).Any(line => line.Contains("listens at", StringComparison.Ordinal))
+                cluster.GetMemberStderrLines(id).Any(line => line.Contains("listens at", StringComparison.Ordinal))
             );
-            var next = await TestProcess.RunAsync(
-                cluster.Folder,
-                Repository.OrdoExecutable,
-                ["next", "invoices", "--server", $"https://{cluster.GetMemberClient(id).Address}"],
+            var next = await TestChildProcess.RunAsync(
+                cluster.WorkingDirectory,
+                Repository.OrdoExecutablePath,
+                ["next", "invoices", "--server", $"https://{cluster.GetMemberClient(id).ApiAddress}"],
                 environment
             );
             Assert.Equal([$"{id}"], next.AssertSuccess());
@@ -211,7 +216,9 @@ public sealed class MembershipTests
         await cluster.KillMemberAsync(1);
         cluster.StartMember(1); // Without its certificate nobody talks to it any more.
         await Eventually.TrueAsync("it is told why", () =>
-            cluster.GetErrorLines(1).Any(line => line.Contains("speak TLS only: set tls:ca", StringComparison.Ordinal))
+            cluster
+                .GetMemberStderrLines(1)
+                .Any(line => line.Contains("speak TLS only: set tls:ca", StringComparison.Ordinal))
         );
     }
 
@@ -219,7 +226,7 @@ public sealed class MembershipTests
     public async Task Rejects_removing_the_only_voter()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
-        (await RunClusterCommandAsync(cluster, "remove", "1")).AssertSingleError(
+        (await RunClusterCommandAsync(cluster, "remove", "1")).AssertFailedWithOneErrorLine(
             1,
             "Member 1 has the only vote. Add another member first."
         );
@@ -231,8 +238,8 @@ public sealed class MembershipTests
         string command,
         params string[] arguments
     ) =>
-        TestProcess.RunOrdoAsync(
-            cluster.Folder,
+        TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
             [
                 "cluster",
                 command,
@@ -240,7 +247,7 @@ public sealed class MembershipTests
                 "--server",
                 string.Join(
                     ',',
-                    cluster.MemberClients.Where(member => member.MemberId < 4).Select(member => member.Address)
+                    cluster.MemberClients.Where(member => member.MemberId < 4).Select(member => member.ApiAddress)
                 ),
             ]
         );
@@ -251,7 +258,7 @@ public sealed class MembershipTests
 
     private static void SetClusterName(OrdoServeCluster cluster, string name)
     {
-        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var file = JsonNode.Parse(File.ReadAllText(path))!;
         file["cluster"]!["name"] = name;
         File.WriteAllText(path, file.ToJsonString());
@@ -260,11 +267,11 @@ public sealed class MembershipTests
     /// <summary>
     /// Who forms the cluster knows only the first members; the last one has a file of its own that names all.
     /// </summary>
-    private static void LimitInitialMembers(OrdoServeCluster cluster, int count)
+    private static void LimitConfigToInitialMembers(OrdoServeCluster cluster, int count)
     {
-        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var fullConfig = File.ReadAllText(path);
-        File.WriteAllText(Path.Combine(cluster.Folder, "ordo-all.json"), fullConfig);
+        File.WriteAllText(Path.Combine(cluster.WorkingDirectory, "ordo-all.json"), fullConfig);
         var file = JsonNode.Parse(fullConfig)!;
         file["cluster"]!["members"]!.AsArray().RemoveAt(count);
         File.WriteAllText(path, file.ToJsonString());

@@ -36,18 +36,18 @@ public sealed class MemoryLimitTests
         {
             await Eventually.TrueAsync("the restarted member still enforces the quota", IsRejectedAsFullAsync);
             Assert.InRange(
-                (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).Json.GetProperty("last").GetInt64(),
+                (await api.SendAsync(HttpMethod.Get, "v1/topics/t")).BodyJson.GetProperty("last").GetInt64(),
                 30,
                 34
             );
         }
 
-        async Task<TestProcess> StartAsync()
+        async Task<TestChildProcess> StartAsync()
         {
             var environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x18000000" };
-            var process = TestProcess.Start(
+            var process = TestChildProcess.Start(
                 folder.Path,
-                Repository.OrdoExecutable,
+                Repository.OrdoExecutablePath,
                 ["serve", "--member", "1", "--bootstrap"],
                 environment
             );

@@ -21,7 +21,7 @@ public sealed class MixedVersionsTests
     /// <summary>
     /// How many ids are given before the next member is changed: enough that all callers are at work.
     /// </summary>
-    private const int IdsBetweenUpgrades = 1000;
+    private const int IdCountBetweenUpgrades = 1000;
 
     /// <summary>
     /// First two of the three are old; then one, none, and at last another one, which goes back. No call fails, and
@@ -30,8 +30,8 @@ public sealed class MixedVersionsTests
     [Fact(Skip = NoOlderVersionSkipReason)]
     public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call()
     {
-        var baseline = await OlderVersionBuild.GetExecutableWithoutTopicsAsync();
-        await using var cluster = await StartMixedClusterAsync(baseline, 1, 2);
+        var baseline = await OlderVersionBuild.GetOrBuildPreTopicsExecutableAsync();
+        await using var cluster = await StartMixedVersionClusterAsync(baseline, 1, 2);
         await using var first = CreateClient(
             Eventually.DefaultTimeout,
             cluster.GetMemberClient(1),
@@ -62,10 +62,10 @@ public sealed class MixedVersionsTests
         foreach (var member in cluster.MemberClients)
         {
             await WaitForMoreIdsAsync(callers, loadTask);
-            await RestartWithExecutableAsync(
+            await RestartMemberWithExecutableAsync(
                 cluster,
                 member.MemberId,
-                member.MemberId == 3 ? baseline : Repository.OrdoExecutable
+                member.MemberId == 3 ? baseline : Repository.OrdoExecutablePath
             );
         }
 
@@ -73,16 +73,16 @@ public sealed class MixedVersionsTests
         await stop.CancelAsync();
         await loadTask;
         var history = new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
-        history.AssertGapFree();
-        history.AssertRealTimeOrder();
-        await AssertStatesEqualAsync(cluster, history.CallCount);
+        history.AssertIdsAreUniqueAndGapFree();
+        history.AssertIdsFollowRealTimeOrder();
+        await AllocateIdsAndAssertConvergedAsync(cluster, history.CallCount);
     }
 
     [Fact(Skip = NoOlderVersionSkipReason)]
     public async Task Topics_require_all_members_upgraded_and_then_prevent_downgrade()
     {
-        var baseline = await OlderVersionBuild.GetExecutableWithoutTopicsAsync();
-        await using var cluster = await StartMixedClusterAsync(baseline, 1, 2);
+        var baseline = await OlderVersionBuild.GetOrBuildPreTopicsExecutableAsync();
+        await using var cluster = await StartMixedVersionClusterAsync(baseline, 1, 2);
         var startedAt = Stopwatch.GetTimestamp();
         foreach (var oldMember in new[] { 1, 2 })
         {
@@ -92,14 +92,18 @@ public sealed class MixedVersionsTests
                 (await cluster.GetMemberClient(oldMember).NextIdsAsync(SequenceName)).FirstIssuedId
             );
             var log = (
-                await TestProcess.RunAsync(cluster.Folder, baseline, ["wal", cluster.GetDataDirectory(oldMember)])
+                await TestChildProcess.RunAsync(
+                    cluster.WorkingDirectory,
+                    baseline,
+                    ["wal", cluster.GetDataDirectory(oldMember)]
+                )
             ).AssertSuccess();
             Assert.DoesNotContain(log, line => line.Contains("unreadable", StringComparison.Ordinal));
             var rejections = cluster
-                .GetErrorLines(oldMember)
+                .GetMemberStderrLines(oldMember)
                 .Count(line => line.Contains("speaks version", StringComparison.Ordinal));
             Assert.InRange(rejections, 0, 1 + (int)Stopwatch.GetElapsedTime(startedAt).TotalMinutes);
-            await RestartWithExecutableAsync(cluster, oldMember, Repository.OrdoExecutable);
+            await RestartMemberWithExecutableAsync(cluster, oldMember, Repository.OrdoExecutablePath);
         }
 
         foreach (var member in cluster.MemberClients)
@@ -113,18 +117,18 @@ public sealed class MixedVersionsTests
             );
         }
 
-        await AssertStatesEqualAsync(cluster, ids: 2);
+        await AllocateIdsAndAssertConvergedAsync(cluster, ids: 2);
         await AssertOlderVersionRejectsDirectoryAsync(cluster, baseline, member: 3);
     }
 
-    private static Task<OrdoServeCluster> StartMixedClusterAsync(string baseline, params int[] oldMembers) =>
+    private static Task<OrdoServeCluster> StartMixedVersionClusterAsync(string baseline, params int[] oldMembers) =>
         OrdoServeCluster.StartAsync(3, prepare: cluster =>
             Array.ForEach(oldMembers, member => cluster.SetMemberExecutable(baseline, member))
         );
 
-    private static async Task RestartWithExecutableAsync(OrdoServeCluster cluster, int member, string executable)
+    private static async Task RestartMemberWithExecutableAsync(OrdoServeCluster cluster, int member, string executable)
     {
-        Assert.Equal(0, await cluster.GetProcess(member).StopAsync());
+        Assert.Equal(0, await cluster.GetMemberProcess(member).TerminateAndWaitAsync());
         cluster.SetMemberExecutable(executable, member);
         cluster.StartMember(member);
         await cluster.WaitUntilReadyAsync(member);
@@ -132,7 +136,7 @@ public sealed class MixedVersionsTests
 
     private static async Task WaitForMoreIdsAsync(IReadOnlyList<LoadCaller> callers, Task loadTask)
     {
-        var targetCount = callers.Sum(caller => caller.CompletedCallCount) + IdsBetweenUpgrades;
+        var targetCount = callers.Sum(caller => caller.CompletedCallCount) + IdCountBetweenUpgrades;
         await Eventually.TrueAsync("ids are given", () =>
             loadTask.IsFaulted || callers.Sum(caller => caller.CompletedCallCount) >= targetCount
         );
@@ -175,7 +179,7 @@ public sealed class MixedVersionsTests
     /// <summary>
     /// Members that are equally far compare their states, and one that differs from the rest stops (PROMISES 9b).
     /// </summary>
-    private static async Task AssertStatesEqualAsync(OrdoServeCluster cluster, long ids)
+    private static async Task AllocateIdsAndAssertConvergedAsync(OrdoServeCluster cluster, long ids)
     {
         foreach (var member in cluster.MemberClients)
         {
@@ -190,7 +194,7 @@ public sealed class MixedVersionsTests
 
         Assert.All(cluster.MemberClients, member =>
             Assert.False(
-                cluster.GetProcess(member.MemberId).ExitCodeTask.IsCompleted,
+                cluster.GetMemberProcess(member.MemberId).ExitCodeTask.IsCompleted,
                 $"Member {member.MemberId} has ended."
             )
         );
@@ -200,7 +204,7 @@ public sealed class MixedVersionsTests
     {
         var status = await member.SendAsync(HttpMethod.Get, "v1/cluster");
         return status
-                .Json.GetProperty("members")
+                .BodyJson.GetProperty("members")
                 .EnumerateArray()
                 .Select(entry => entry.GetProperty("applied").GetInt64())
                 .Distinct()
@@ -216,7 +220,7 @@ public sealed class MixedVersionsTests
         await Eventually.TrueAsync("a snapshot with the level", () =>
             Directory.GetFiles(cluster.GetDataDirectory(member), "snapshot-*").Length > 0
         );
-        Assert.Equal(0, await cluster.GetProcess(member).StopAsync());
+        Assert.Equal(0, await cluster.GetMemberProcess(member).TerminateAndWaitAsync());
         var before = HashFiles(cluster.GetDataDirectory(member));
         cluster.SetMemberExecutable(baseline, member);
         Assert.Contains(
@@ -234,7 +238,7 @@ public sealed class MixedVersionsTests
             await GetStartupErrorAsync(),
             StringComparison.Ordinal
         );
-        cluster.SetMemberExecutable(Repository.OrdoExecutable, member);
+        cluster.SetMemberExecutable(Repository.OrdoExecutablePath, member);
         cluster.StartMember(member);
         await cluster.WaitUntilReadyAsync(member);
 
@@ -255,5 +259,5 @@ public sealed class MixedVersionsTests
         );
 
     private static OrdoClient CreateClient(TimeSpan timeout, params MemberHttpClient[] members) =>
-        new(new OrdoClientOptions { Endpoints = [.. members.Select(member => member.Address)], Timeout = timeout });
+        new(new OrdoClientOptions { Endpoints = [.. members.Select(member => member.ApiAddress)], Timeout = timeout });
 }

@@ -10,9 +10,9 @@ public sealed class NextWatchCommandTests
     public async Task Prints_one_ID_per_line_until_stopped_and_then_a_summary()
     {
         await using var cluster = await OrdoUpCluster.StartAsync();
-        await using var watch = StartWatch(cluster, "--interval", "0");
+        await using var watch = StartNextWatchProcess(cluster, "--interval", "0");
         await watch.WaitForOutputLineAsync(line => line == "100");
-        Assert.Equal(0, await watch.StopAsync());
+        Assert.Equal(0, await watch.TerminateAndWaitAsync());
 
         Assert.Equal(Enumerable.Range(1, watch.OutputLines.Count).Select(id => $"{id}"), watch.OutputLines);
         Assert.StartsWith(
@@ -31,14 +31,14 @@ public sealed class NextWatchCommandTests
     public async Task Fails_over_to_another_member_and_reports_it_in_JSON()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        await using var watch = StartWatch(cluster, "--interval", "0", "--json");
+        await using var watch = StartNextWatchProcess(cluster, "--interval", "0", "--json");
         await Eventually.TrueAsync("it has an id", () => watch.OutputLines.Count > 0);
         var member = ParseJson(watch.OutputLines[0]).GetProperty("member").GetString();
-        cluster.KillMember(cluster.MemberClients.Single(candidate => candidate.Address == member).MemberId);
+        cluster.KillMember(cluster.MemberClients.Single(candidate => candidate.ApiAddress == member).MemberId);
         await Eventually.TrueAsync("another member gives ids", () =>
             ParseJson(watch.OutputLines[^1]).GetProperty("member").GetString() != member
         );
-        Assert.Equal(0, await watch.StopAsync());
+        Assert.Equal(0, await watch.TerminateAndWaitAsync());
 
         Assert.Equal(
             Enumerable.Range(1, watch.OutputLines.Count),
@@ -53,15 +53,15 @@ public sealed class NextWatchCommandTests
         Prerequisite.RequirePrograms("script");
         await using var cluster = await OrdoUpCluster.StartAsync(1);
         var commandLine =
-            $"stty cols 80; exec {Repository.OrdoExecutable} next invoices --watch --interval 0.05 --server {cluster.GetMemberClient(1).Address}";
-        await using var terminal = TestProcess.Start(
-            cluster.Folder,
+            $"stty cols 80; exec {Repository.OrdoExecutablePath} next invoices --watch --interval 0.05 --server {cluster.GetMemberClient(1).ApiAddress}";
+        await using var terminal = TestChildProcess.Start(
+            cluster.WorkingDirectory,
             "/usr/bin/script",
             ["-qec", commandLine, "/dev/null"]
         );
         await terminal.WaitForOutputLineAsync(line =>
             line.Contains($"/s · last 3 · ", StringComparison.Ordinal)
-            && line.Contains(cluster.GetMemberClient(1).Address, StringComparison.Ordinal)
+            && line.Contains(cluster.GetMemberClient(1).ApiAddress, StringComparison.Ordinal)
         );
     }
 
@@ -70,18 +70,16 @@ public sealed class NextWatchCommandTests
     [InlineData("--interval is for --watch", "--interval", "1")]
     [InlineData("--interval must be 0 to 3600 seconds, not '-1'", "--watch", "--interval", "-1")]
     public async Task Invalid_arguments_report_one_error(string expectedError, params string[] options) =>
-        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])).AssertSingleError(
-            2,
-            "ordo: ",
-            expectedError
-        );
+        (
+            await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), ["next", "invoices", .. options])
+        ).AssertFailedWithOneErrorLine(2, "ordo: ", expectedError);
 
     [Fact]
     public async Task Suggests_ordo_up_when_no_cluster_is_running()
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         (
-            await TestProcess.RunOrdoAsync(
+            await TestChildProcess.RunOrdoAsync(
                 Path.GetTempPath(),
                 "next",
                 "invoices",
@@ -89,13 +87,13 @@ public sealed class NextWatchCommandTests
                 "--server",
                 $"127.0.0.1:{port}"
             )
-        ).AssertSingleError(1, $"127.0.0.1:{port}", "ordo up");
+        ).AssertFailedWithOneErrorLine(1, $"127.0.0.1:{port}", "ordo up");
     }
 
-    private static TestProcess StartWatch(OrdoUpCluster cluster, params string[] options) =>
-        TestProcess.Start(
-            cluster.Folder,
-            Repository.OrdoExecutable,
+    private static TestChildProcess StartNextWatchProcess(OrdoUpCluster cluster, params string[] options) =>
+        TestChildProcess.Start(
+            cluster.WorkingDirectory,
+            Repository.OrdoExecutablePath,
             ["next", "invoices", "--watch", .. options],
             cluster.ClientEnvironmentVariables
         );

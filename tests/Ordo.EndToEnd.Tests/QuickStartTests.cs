@@ -23,7 +23,7 @@ public sealed class QuickStartTests
         {
             Assert.Equal(
                 [$"{6 + member.MemberId}"],
-                await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--server", member.Address)
+                await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--server", member.ApiAddress)
             );
         }
     }
@@ -62,14 +62,13 @@ public sealed class QuickStartTests
             "--key",
             "order-4711",
             "--server",
-            cluster.GetMemberClient(3).Address,
+            cluster.GetMemberClient(3).ApiAddress,
         ];
         Assert.Equal(["1", "2"], await cluster.RunOrdoAndGetOutputAsync(retryArguments));
         Assert.Equal(["3"], await cluster.RunOrdoAndGetOutputAsync("next", "orders"));
-        (await cluster.RunOrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")).AssertSingleError(
-            1,
-            "key was used for another request"
-        );
+        (
+            await cluster.RunOrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")
+        ).AssertFailedWithOneErrorLine(1, "key was used for another request");
 
         // Without a key of the user the call has one of its own, which gives the same id again too.
         var report = JsonDocument
@@ -87,7 +86,7 @@ public sealed class QuickStartTests
         await using var cluster = await OrdoUpCluster.StartAsync();
         Assert.Equal(["1", "2", "3"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "3"));
 
-        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync());
+        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
         await cluster.RestartAsync();
 
         Assert.Equal(["4"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
@@ -107,14 +106,14 @@ public sealed class QuickStartTests
                 lines = await cluster.RunOrdoAndGetOutputAsync("cluster", "status");
                 return lines[0]
                     .StartsWith(
-                        $"leader: member {await cluster.WaitForLeaderAsync()}, term ",
+                        $"leader: member {await cluster.WaitForLeaderIdAsync()}, term ",
                         StringComparison.Ordinal
                     );
             }
         );
         Assert.Equal(5, lines.Count);
         Assert.All(cluster.MemberClients, member =>
-            Assert.Matches($"^{member.MemberId} .* {member.Address}$", lines[member.MemberId + 1])
+            Assert.Matches($"^{member.MemberId} .* {member.ApiAddress}$", lines[member.MemberId + 1])
         );
     }
 }

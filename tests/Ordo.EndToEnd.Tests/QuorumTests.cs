@@ -13,16 +13,16 @@ public sealed class QuorumTests
     {
         await using var cluster = await OrdoServeCluster.StartAsync(size);
         var running = cluster.MemberClients.ToList();
-        Assert.Equal(1, await NextIdAsync(running[0], "before"));
+        Assert.Equal(1, await AllocateIdWithRetryAsync(running[0], "before"));
 
         for (var lost = 0; lost < size / 2; lost++)
         {
-            var leader = await MemberHttpClient.WaitForLeaderAsync(running);
+            var leader = await MemberHttpClient.WaitForLeaderIdAsync(running);
             await cluster.KillMemberAsync(leader);
             running.Remove(cluster.GetMemberClient(leader));
         }
 
-        Assert.Equal(2, await NextIdAsync(running[0], "without the minority"));
+        Assert.Equal(2, await AllocateIdWithRetryAsync(running[0], "without the minority"));
 
         foreach (var member in running)
         {
@@ -30,11 +30,11 @@ public sealed class QuorumTests
         }
 
         running.ForEach(member => cluster.StartMember(member.MemberId));
-        Assert.Equal(3, await NextIdAsync(running[0], "after the crash"));
+        Assert.Equal(3, await AllocateIdWithRetryAsync(running[0], "after the crash"));
     }
 
     /// <summary>Requests an ID, and retries with the same idempotency key until the cluster responds.</summary>
-    private static async Task<long> NextIdAsync(MemberHttpClient member, string step)
+    private static async Task<long> AllocateIdWithRetryAsync(MemberHttpClient member, string step)
     {
         MemberHttpResponse? response = null;
         await Eventually.TrueAsync($"an ID is issued {step}", async () =>

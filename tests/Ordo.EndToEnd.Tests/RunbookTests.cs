@@ -54,16 +54,20 @@ public sealed class RunbookTests
     /// </summary>
     private static async Task AssertSystemdUnitValidAsync(MultiHostTestbed testbed, int host)
     {
-        var verified = await testbed.RunShellAsync(host, "systemd-analyze verify ordo.service");
+        var verified = await testbed.RunShellOnHostAsync(host, "systemd-analyze verify ordo.service");
         Assert.Equal([], verified.AssertSuccess().Concat(verified.ErrorLines));
-        (await testbed.RunShellAsync(host, "systemd-analyze security --threshold=20 ordo.service")).AssertSuccess();
+        (
+            await testbed.RunShellOnHostAsync(host, "systemd-analyze security --threshold=20 ordo.service")
+        ).AssertSuccess();
     }
 
     private static async Task AssertRestartsAfterKillAsync(MultiHostTestbed testbed, int host)
     {
-        (await testbed.RunShellAsync(host, "systemctl kill --signal=KILL ordo")).AssertSuccess();
+        (await testbed.RunShellOnHostAsync(host, "systemctl kill --signal=KILL ordo")).AssertSuccess();
         await Eventually.TrueAsync("the member runs again", async () =>
-            (await testbed.RunShellAsync(host, "systemctl show --property=NRestarts,ActiveState ordo")).OutputLines
+            (
+                await testbed.RunShellOnHostAsync(host, "systemctl show --property=NRestarts,ActiveState ordo")
+            ).OutputLines
                 is ["NRestarts=1", "ActiveState=active"]
                     or ["ActiveState=active", "NRestarts=1"]
         );
@@ -74,19 +78,19 @@ public sealed class RunbookTests
         Assert.Equal(
             ["Result=success"],
             (
-                await testbed.RunShellAsync(host, "systemctl stop ordo; systemctl show --property=Result ordo")
+                await testbed.RunShellOnHostAsync(host, "systemctl stop ordo; systemctl show --property=Result ordo")
             ).AssertSuccess()
         );
-        var started = await testbed.RunShellAsync(
+        var started = await testbed.RunShellOnHostAsync(
             host,
             "cp /etc/ordo/ordo.env right; echo ORDO_MEMBER=9 > /etc/ordo/ordo.env; systemctl start ordo"
         );
         Assert.NotEqual(0, started.ExitCode);
-        Assert.Equal(["failed"], (await testbed.RunShellAsync(host, "systemctl is-failed ordo")).AssertSuccess());
-        Assert.Contains((await testbed.RunShellAsync(host, "journalctl --unit=ordo")).AssertSuccess(), line =>
+        Assert.Equal(["failed"], (await testbed.RunShellOnHostAsync(host, "systemctl is-failed ordo")).AssertSuccess());
+        Assert.Contains((await testbed.RunShellOnHostAsync(host, "journalctl --unit=ordo")).AssertSuccess(), line =>
             line.Contains("member is '9' (environment)", StringComparison.Ordinal)
         );
-        (await testbed.RunShellAsync(host, "mv right /etc/ordo/ordo.env; systemctl start ordo")).AssertSuccess();
+        (await testbed.RunShellOnHostAsync(host, "mv right /etc/ordo/ordo.env; systemctl start ordo")).AssertSuccess();
     }
 
     /// <summary>
@@ -96,10 +100,12 @@ public sealed class RunbookTests
     private static async Task CreateReleaseArchiveAsync(string folder)
     {
         var releaseFolder = Directory.CreateDirectory(Path.Combine(folder, ReleaseArchiveName)).FullName;
-        (await TestProcess.RunAsync(Repository.Root, "/bin/cp", ["-r", "deploy/.", releaseFolder])).AssertSuccess();
-        File.WriteAllText(Path.Combine(releaseFolder, "ordo"), MultiHostTestbed.LauncherScript);
         (
-            await TestProcess.RunAsync(
+            await TestChildProcess.RunAsync(Repository.Root, "/bin/cp", ["-r", "deploy/.", releaseFolder])
+        ).AssertSuccess();
+        File.WriteAllText(Path.Combine(releaseFolder, "ordo"), MultiHostTestbed.OrdoLauncherScriptText);
+        (
+            await TestChildProcess.RunAsync(
                 folder,
                 "/bin/sh",
                 [

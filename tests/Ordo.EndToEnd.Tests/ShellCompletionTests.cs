@@ -7,7 +7,7 @@ public sealed class ShellCompletionTests
     /// What bash itself does when the tabulator is pressed at the end of the line; words stand there as they were
     /// typed.
     /// </summary>
-    private const string TabCompletionScript = """
+    private const string BashTabPressSimulationScript = """
         source <("$ORDO" completion bash)
         [[ $(complete -p ordo) == *'-F _ordo ordo' ]] || exit 3
         COMP_LINE=$LINE COMP_POINT=${#LINE}
@@ -28,14 +28,14 @@ public sealed class ShellCompletionTests
     [InlineData("ordo nothing", "")]
     public async Task Bash_completes_commands_and_options(string line, string expected)
     {
-        Assert.Equal([expected], await GetCompletionsAsync(line));
+        Assert.Equal([expected], await GetBashCompletionsAsync(line));
     }
 
     [Fact]
     public async Task Bash_offers_all_top_level_commands()
     {
         // The systems bring more of them.
-        var completions = Assert.Single(await GetCompletionsAsync("ordo ")).Split(' ');
+        var completions = Assert.Single(await GetBashCompletionsAsync("ordo ")).Split(' ');
         Assert.Superset(
             new HashSet<string>([
                 "bench",
@@ -61,12 +61,12 @@ public sealed class ShellCompletionTests
     public async Task Bash_completes_when_the_program_is_given_by_path(string line, string expected)
     {
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
-        var result = await TestProcess.RunAsync(
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutablePath);
+        var result = await TestChildProcess.RunAsync(
             folder.Path,
             "/bin/bash",
-            ["-c", TabCompletionScript],
-            CreateEnvironment(line, folder.Path)
+            ["-c", BashTabPressSimulationScript],
+            CreateEnvironmentVariables(line, folder.Path)
         );
         Assert.Equal([expected], result.AssertSuccess());
     }
@@ -79,17 +79,17 @@ public sealed class ShellCompletionTests
         Prerequisite.RequirePrograms("script");
         Prerequisite.RequirePrograms(shell);
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutable);
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "ordo"), Repository.OrdoExecutablePath);
         await File.WriteAllTextAsync(
             Path.Combine(folder.Path, ".zshrc"),
             $"source <(./ordo completion {shell})\nPS1='> '\n",
             TestContext.Current.CancellationToken
         );
-        await using var terminal = TestProcess.Start(
+        await using var terminal = TestChildProcess.Start(
             folder.Path,
             "/usr/bin/script",
             ["-qec", startCommand, "/dev/null"],
-            CreateEnvironment("", folder.Path)
+            CreateEnvironmentVariables("", folder.Path)
         );
         await terminal.WriteInputLineAsync("./ordo clu\tstat\t--he\t\nexit\n"); // Three words, each begun and completed.
         var output = string.Join('\n', (await terminal.WaitForResultAsync()).OutputLines);
@@ -99,7 +99,7 @@ public sealed class ShellCompletionTests
     [Fact]
     public async Task Generates_a_PowerShell_script()
     {
-        var script = (await TestProcess.RunOrdoAsync(Path.GetTempPath(), "completion", "pwsh")).AssertSuccess();
+        var script = (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), "completion", "pwsh")).AssertSuccess();
         Assert.Contains("    $position -= $command.Extent.StartOffset", script);
         Assert.Contains(script, line =>
             line.StartsWith("Register-ArgumentCompleter -Native -CommandName ordo", StringComparison.Ordinal)
@@ -110,24 +110,28 @@ public sealed class ShellCompletionTests
     [InlineData("'bash|zsh|pwsh' missing", "completion")]
     [InlineData("The shell must be bash or zsh or pwsh, not 'fish'", "completion", "fish")]
     public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
-        (await TestProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertSingleError(2, "ordo: ", expectedError);
+        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
+            2,
+            "ordo: ",
+            expectedError
+        );
 
     /// <summary>What bash offers where <c>ordo</c> is a function.</summary>
-    private static async Task<IReadOnlyList<string>> GetCompletionsAsync(string line)
+    private static async Task<IReadOnlyList<string>> GetBashCompletionsAsync(string line)
     {
-        var result = await TestProcess.RunAsync(
+        var result = await TestChildProcess.RunAsync(
             Path.GetTempPath(),
             "/bin/bash",
-            ["-c", $"ordo() {{ \"$ORDO\" \"$@\"; }}\n{TabCompletionScript}"],
-            CreateEnvironment(line, Path.GetTempPath())
+            ["-c", $"ordo() {{ \"$ORDO\" \"$@\"; }}\n{BashTabPressSimulationScript}"],
+            CreateEnvironmentVariables(line, Path.GetTempPath())
         );
         return result.AssertSuccess();
     }
 
-    private static Dictionary<string, string> CreateEnvironment(string line, string home) =>
+    private static Dictionary<string, string> CreateEnvironmentVariables(string line, string home) =>
         new()
         {
-            ["ORDO"] = Repository.OrdoExecutable,
+            ["ORDO"] = Repository.OrdoExecutablePath,
             ["LINE"] = line,
             ["HOME"] = home,
         };

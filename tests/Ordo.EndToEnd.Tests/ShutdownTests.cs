@@ -23,7 +23,7 @@ public sealed class ShutdownTests
         await cluster.GetMemberClient(2).NextIdsAsync("invoices", count: 7);
 
         var stopRequestedAt = Stopwatch.GetTimestamp();
-        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync());
+        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
         var elapsed = Stopwatch.GetElapsedTime(stopRequestedAt);
 
         MeasurementLog.Write(
@@ -41,10 +41,12 @@ public sealed class ShutdownTests
     public async Task Member_shuts_down_gracefully_on_SIGHUP()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(1);
-        var process = cluster.GetProcess(1);
+        var process = cluster.GetMemberProcess(1);
         var api = cluster.GetMemberClient(1);
         await Eventually.TrueAsync("it says where it listens", () =>
-            process.ErrorLines.Any(line => line.Contains($"listens at {api.Address} (API)", StringComparison.Ordinal))
+            process.ErrorLines.Any(line =>
+                line.Contains($"listens at {api.ApiAddress} (API)", StringComparison.Ordinal)
+            )
         );
         UnixProcess.SendHangUpSignal(process.ProcessId);
         Assert.Equal(0, await process.WaitForExitAsync());
@@ -59,13 +61,13 @@ public sealed class ShutdownTests
         [
             "serve",
             "--config",
-            Path.Combine(cluster.Folder, "ordo.json"),
+            Path.Combine(cluster.WorkingDirectory, "ordo.json"),
             "--member",
             "1",
             "--json",
         ];
         var output = (
-            await TestProcess.RunOrdoAsync(cluster.Folder, [.. serveArguments, "--print-config"])
+            await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, [.. serveArguments, "--print-config"])
         ).AssertSuccess();
         var deadline = JsonDocument
             .Parse(Assert.Single(output))
@@ -76,10 +78,10 @@ public sealed class ShutdownTests
             (deadline.GetProperty("value").GetString(), deadline.GetProperty("origin").GetString())
         );
 
-        await using var process = TestProcess.StartOrdo(cluster.Folder, serveArguments);
+        await using var process = TestChildProcess.StartOrdo(cluster.WorkingDirectory, serveArguments);
         await Eventually.TrueAsync("it says where it listens", () => process.OutputLines.Count > 0);
         Assert.Equal(
-            cluster.GetMemberClient(1).Address,
+            cluster.GetMemberClient(1).ApiAddress,
             JsonDocument.Parse(process.OutputLines[0]).RootElement.GetProperty("api").GetString()
         );
     }
@@ -88,9 +90,9 @@ public sealed class ShutdownTests
     public async Task Up_reports_shutdown_and_the_data_location()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        Assert.Equal(0, await cluster.OrdoUpProcess.StopAsync());
+        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
         Assert.Contains(
-            $"ordo: stopping; the data stays in {Path.Combine(cluster.Folder, "ordo-data")}",
+            $"ordo: stopping; the data stays in {Path.Combine(cluster.WorkingDirectory, "ordo-data")}",
             cluster.OrdoUpProcess.ErrorLines
         );
     }
@@ -107,13 +109,17 @@ public sealed class ShutdownTests
     public async Task Killed_member_restarts_with_the_command_that_up_prints()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        var killedMember = await cluster.WaitForLeaderAsync();
+        var killedMember = await cluster.WaitForLeaderIdAsync();
         cluster.KillMember(killedMember);
         var restartCommand = await cluster.WaitForPrintedRestartCommandAsync(killedMember);
-        await cluster.WaitForLeaderAsync();
+        await cluster.WaitForLeaderIdAsync();
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
 
-        await using var restarted = TestProcess.Start(cluster.Folder, "/bin/sh", ["-c", $"exec {restartCommand}"]);
+        await using var restarted = TestChildProcess.Start(
+            cluster.WorkingDirectory,
+            "/bin/sh",
+            ["-c", $"exec {restartCommand}"]
+        );
         await Eventually.TrueAsync(
             $"member {killedMember} is ready",
             cluster.GetMemberClient(killedMember).IsReadyAsync

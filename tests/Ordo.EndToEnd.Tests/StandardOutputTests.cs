@@ -48,7 +48,7 @@ public sealed class StandardOutputTests
     public async Task Full_output_device_reports_one_error_and_a_broken_pipe_none(string command)
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);
-        (await RunShellAsync(cluster, $"\"$ORDO\" {command} > /dev/full")).AssertSingleError(
+        (await RunShellAsync(cluster, $"\"$ORDO\" {command} > /dev/full")).AssertFailedWithOneErrorLine(
             1,
             "ordo: The standard output cannot be written: No space left"
         );
@@ -69,22 +69,25 @@ public sealed class StandardOutputTests
     public async Task Up_prints_hints_with_the_program_name_as_invoked()
     {
         using var folder = new TemporaryFolder();
-        File.CreateSymbolicLink(Path.Combine(folder.Path, "mine"), Repository.OrdoExecutable);
+        File.CreateSymbolicLink(Path.Combine(folder.Path, "mine"), Repository.OrdoExecutablePath);
         var basePort = MemberPorts.AllocateBasePort(1);
-        await using var up = TestProcess.Start(
+        await using var up = TestChildProcess.Start(
             folder.Path,
             "/bin/sh",
             ["-c", $"exec ./mine up --members 1 --base-port {basePort}"]
         );
         await up.WaitForOutputLineAsync(line => line.StartsWith("  ./mine next tickets", StringComparison.Ordinal));
-        Assert.Equal(0, await up.StopAsync());
+        Assert.Equal(0, await up.TerminateAndWaitAsync());
     }
 
     private static Task<ProcessResult> RunShellAsync(OrdoUpCluster cluster, string script) =>
-        TestProcess.RunAsync(
-            cluster.Folder,
+        TestChildProcess.RunAsync(
+            cluster.WorkingDirectory,
             "/bin/bash",
             ["-c", script],
-            new Dictionary<string, string>(cluster.ClientEnvironmentVariables) { ["ORDO"] = Repository.OrdoExecutable }
+            new Dictionary<string, string>(cluster.ClientEnvironmentVariables)
+            {
+                ["ORDO"] = Repository.OrdoExecutablePath,
+            }
         );
 }

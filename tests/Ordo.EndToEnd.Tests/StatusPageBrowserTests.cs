@@ -16,7 +16,7 @@ public sealed class StatusPageBrowserTests(ChromiumFixture chromium) : IClassFix
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices");
         var token = (await cluster.RunOrdoAndGetOutputAsync("access", "grant", "admin", "--admin", ""))[0];
 
-        await page.GotoAsync($"http://{cluster.GetMemberClient(1).Address}/");
+        await page.GotoAsync($"http://{cluster.GetMemberClient(1).ApiAddress}/");
         await Expect(page.Locator("#state")).ToHaveTextAsync("This cluster requires a token.");
         await EnterTokenAsync(page, "wrong");
         await Expect(page.Locator("#state")).ToHaveTextAsync("The token is not valid.");

@@ -12,8 +12,11 @@ public sealed class TextInputTests
         await cluster.RunOrdoAndGetOutputAsync("seq", "create", "invoices", "--format", "INV-{id}");
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-06-01");
 
-        var check = $"./ordo seq check invoices --issued - --server {cluster.GetMemberClient(1).Address}";
-        await using var shell = TestProcess.StartShell(cluster.Folder, $@"printf '\357\273\277INV-1\r\n' | {check}");
+        var check = $"./ordo seq check invoices --issued - --server {cluster.GetMemberClient(1).ApiAddress}";
+        await using var shell = TestChildProcess.StartShellCommand(
+            cluster.WorkingDirectory,
+            $@"printf '\357\273\277INV-1\r\n' | {check}"
+        );
         Assert.True(await shell.ExitCodeTask == 0, string.Join('\n', [.. shell.OutputLines, .. shell.ErrorLines]));
     }
 
@@ -36,8 +39,11 @@ public sealed class TextInputTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
 
-        var client = $"./ordo client --server {cluster.GetMemberClient(1).Address}";
-        await using var shell = TestProcess.StartShell(cluster.Folder, $@"printf '\357\273\277get\r\n' | {client}");
+        var client = $"./ordo client --server {cluster.GetMemberClient(1).ApiAddress}";
+        await using var shell = TestChildProcess.StartShellCommand(
+            cluster.WorkingDirectory,
+            $@"printf '\357\273\277get\r\n' | {client}"
+        );
 
         var output = (await shell.WaitForResultAsync()).AssertSuccess();
         Assert.Contains(output, line => line.EndsWith("Received id: 1", StringComparison.Ordinal));

@@ -10,7 +10,7 @@ public sealed class TlsTests
     {
         using var folder = new TemporaryFolder();
         var port = MemberPorts.AllocateBasePort(1);
-        SelfSignedCertificate.WriteTo(folder.Path);
+        SelfSignedCertificate.GeneratePemFiles(folder.Path);
         await File.WriteAllTextAsync(
             Path.Combine(folder.Path, "ordo.json"),
             $$"""
@@ -22,7 +22,7 @@ public sealed class TlsTests
             """,
             TestContext.Current.CancellationToken
         );
-        await using var member = TestProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
+        await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
         await Eventually.TrueAsync("the member leads", () =>
             member.ErrorLines.Any(line => line.Contains("Leader", StringComparison.Ordinal))
             || member.ExitCodeTask.IsCompleted
@@ -38,21 +38,17 @@ public sealed class TlsTests
             (await RunWithTrustedCertificateAsync("seq", "ls", "--server", httpsUrl)).AssertSuccess()[1],
             StringComparison.Ordinal
         );
-        (await TestProcess.RunOrdoAsync(folder.Path, "seq", "ls", "--server", httpsUrl)).AssertSingleError(
-            1,
-            "certificate",
-            "SSL_CERT_FILE"
-        );
-        (await TestProcess.RunOrdoAsync(folder.Path, "next", "orders", "--server", httpsUrl)).AssertSingleError(
-            1,
-            "certificate",
-            "SSL_CERT_FILE"
-        );
+        (
+            await TestChildProcess.RunOrdoAsync(folder.Path, "seq", "ls", "--server", httpsUrl)
+        ).AssertFailedWithOneErrorLine(1, "certificate", "SSL_CERT_FILE");
+        (
+            await TestChildProcess.RunOrdoAsync(folder.Path, "next", "orders", "--server", httpsUrl)
+        ).AssertFailedWithOneErrorLine(1, "certificate", "SSL_CERT_FILE");
 
         Task<ProcessResult> RunWithTrustedCertificateAsync(params IReadOnlyList<string> arguments) =>
-            TestProcess.RunAsync(
+            TestChildProcess.RunAsync(
                 folder.Path,
-                Repository.OrdoExecutable,
+                Repository.OrdoExecutablePath,
                 arguments,
                 new Dictionary<string, string> { ["SSL_CERT_FILE"] = Path.Combine(folder.Path, "certificate.pem") }
             );
@@ -89,13 +85,13 @@ public sealed class TlsTests
         );
         await RunAsync(admin, "certs", "dev");
         await RunAsync(admin, "certs", "dev", "--user", "shop");
-        await using var member = TestProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
+        await using var member = TestChildProcess.StartOrdo(folder.Path, "serve", "--member", "1", "--bootstrap");
         await Eventually.TrueAsync("the user is created", async () => (await GrantAsync()).ExitCode == 0);
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
 
         (await RunAsync(admin, "access", "revoke", "shop")).AssertSuccess();
         (await GrantAsync()).AssertSuccess();
-        (await RunAsync(shop, "seq", "ls")).AssertSingleError(1, "was revoked", "Issue a certificate");
+        (await RunAsync(shop, "seq", "ls")).AssertFailedWithOneErrorLine(1, "was revoked", "Issue a certificate");
 
         await RunAsync(admin, "certs", "dev", "--user", "shop");
         (await RunAsync(shop, "seq", "ls")).AssertSuccess();
@@ -103,7 +99,7 @@ public sealed class TlsTests
         Task<ProcessResult> GrantAsync() => RunAsync(admin, "access", "grant", "shop", "--read", "", "--keep-token");
 
         Task<ProcessResult> RunAsync(Dictionary<string, string> environment, params IReadOnlyList<string> arguments) =>
-            TestProcess.RunAsync(folder.Path, Repository.OrdoExecutable, arguments, environment);
+            TestChildProcess.RunAsync(folder.Path, Repository.OrdoExecutablePath, arguments, environment);
 
         Dictionary<string, string> CreateEnvironment(params (string Name, string Value)[] credentials) =>
             new(credentials.ToDictionary())

@@ -37,7 +37,7 @@ public sealed class ElectionAndClockTests
         var clock = new OffsetClock(new FakeTimeProvider(), offset: 70);
         Assert.Equal(60, clock.MeasureDifferenceToLeader(leaderOffset: 10));
         clock.MeasureDifferenceToLeader(leaderOffset: 0);
-        Assert.Equal(40, clock.AdjustToAverage(average: 30, leaderOffset: 10));
+        Assert.Equal(40, clock.AdjustToBerkeleyAverage(average: 30, leaderOffset: 10));
     }
 
     [Fact]
@@ -45,24 +45,24 @@ public sealed class ElectionAndClockTests
     {
         foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 2000)))
         {
-            new Simulation(seed).Run();
+            new ElectionAndClockSimulation(seed).Run();
         }
     }
 
     /// <summary>What all servers know is a list of changes, of which each has applied some beginning.</summary>
-    private sealed class Simulation
+    private sealed class ElectionAndClockSimulation
     {
         private const int DurationSeconds = 60;
         private const int FaultsEndAtSecond = 30; // Nobody dies or starts any more: an election that was stopped ends within ten seconds, and the next one within six.
 
         private readonly ulong _seed;
         private readonly SeededRandom _random;
-        private readonly List<RegistryChange> _registryChanges = [];
+        private readonly List<RegistryChange> _registryChangeLog = [];
         private readonly List<SimulatedServer> _servers = [];
         private readonly List<(string To, IReadOnlyList<ElectionCandidate> Message)> _inFlightElectionMessages = [];
         private readonly string _faultyClockServerAddress;
 
-        public Simulation(ulong seed)
+        public ElectionAndClockSimulation(ulong seed)
         {
             (_seed, _random) = (seed, new SeededRandom(seed));
             var count = 3 + _random.Next(4);
@@ -87,8 +87,8 @@ public sealed class ElectionAndClockTests
             {
                 foreach (var server in _servers.Where(server => server.IsAlive))
                 {
-                    Tick(server, second);
-                    DeliverMessages(second);
+                    TickServer(server, second);
+                    DeliverElectionMessages(second);
                 }
 
                 if (second < FaultsEndAtSecond && _random.NextBool(0.2))
@@ -102,15 +102,15 @@ public sealed class ElectionAndClockTests
         }
 
         /// <summary>A server's second: it says that it is there, and knows then all that was before.</summary>
-        private void Tick(SimulatedServer server, int second)
+        private void TickServer(SimulatedServer server, int second)
         {
-            SubmitRegistryChange(
+            AppendAndApplyRegistryChange(
                 server,
                 new RegistryChange.Heartbeat(new ServerEntry(server.Address, ServerTier.FrontEnd, 1, 0))
             );
-            foreach (var change in server.FailureDetector.Tick(server.RegistryState))
+            foreach (var change in server.FailureDetector.TickAndDetectTimeouts(server.RegistryState))
             {
-                SubmitRegistryChange(server, change);
+                AppendAndApplyRegistryChange(server, change);
             }
 
             if (server.RegistryState.Leader == server.Address)
@@ -118,13 +118,16 @@ public sealed class ElectionAndClockTests
                 SynchronizeClocks(server, second);
             }
 
-            if (second % 6 == 0 && SubmitRegistryChange(server, new RegistryChange.AcquireElectionLock()) is not null)
+            if (
+                second % 6 == 0
+                && AppendAndApplyRegistryChange(server, new RegistryChange.AcquireElectionLock()) is not null
+            )
             {
-                Send(server, [new ElectionCandidate(server.Address, server.Load)]);
+                SendElectionMessageToSuccessor(server, [new ElectionCandidate(server.Address, server.Load)]);
             }
         }
 
-        private void DeliverMessages(int second)
+        private void DeliverElectionMessages(int second)
         {
             while (_inFlightElectionMessages.Count > 0 && _random.NextBool(0.7))
             {
@@ -140,19 +143,19 @@ public sealed class ElectionAndClockTests
                 var (next, leader) = RingElection.Receive(message, new ElectionCandidate(to, server.Load));
                 if (leader is null)
                 {
-                    Send(server, next);
+                    SendElectionMessageToSuccessor(server, next);
                     continue;
                 }
 
-                SubmitRegistryChange(server, new RegistryChange.SetLeader(leader.Id));
-                SubmitRegistryChange(
+                AppendAndApplyRegistryChange(server, new RegistryChange.SetLeader(leader.Id));
+                AppendAndApplyRegistryChange(
                     server,
                     new RegistryChange.ReleaseElectionLock(server.RegistryState.ElectionCount)
                 );
             }
         }
 
-        private void Send(SimulatedServer from, IReadOnlyList<ElectionCandidate> message)
+        private void SendElectionMessageToSuccessor(SimulatedServer from, IReadOnlyList<ElectionCandidate> message)
         {
             var ring = from.RegistryState.Ring.Select(server => server.Address).ToList();
             _inFlightElectionMessages.Add(
@@ -184,16 +187,16 @@ public sealed class ElectionAndClockTests
                 ],
                 MaxClockSpreadSeconds
             );
-            Array.ForEach(participants, server => server.Clock.AdjustToAverage(average));
+            Array.ForEach(participants, server => server.Clock.AdjustToBerkeleyAverage(average));
         }
 
-        private string? SubmitRegistryChange(SimulatedServer server, RegistryChange change)
+        private string? AppendAndApplyRegistryChange(SimulatedServer server, RegistryChange change)
         {
-            _registryChanges.Add(change);
+            _registryChangeLog.Add(change);
             string? result = null;
-            while (server.AppliedChangeCount < _registryChanges.Count)
+            while (server.AppliedRegistryChangeCount < _registryChangeLog.Count)
             {
-                result = server.RegistryState.Apply(_registryChanges[server.AppliedChangeCount++]);
+                result = server.RegistryState.Apply(_registryChangeLog[server.AppliedRegistryChangeCount++]);
             }
 
             return result;
@@ -237,7 +240,7 @@ public sealed class ElectionAndClockTests
 
             public FailureDetector FailureDetector { get; } = new();
 
-            public int AppliedChangeCount { get; set; }
+            public int AppliedRegistryChangeCount { get; set; }
 
             public bool IsAlive { get; set; } = true;
         }

@@ -9,37 +9,37 @@ namespace Ordo.Olympics.Tests;
 
 public sealed class FileScoreStoreTests
 {
-    private readonly MemoryDisk _disk = new();
+    private readonly MemoryDisk _memoryDisk = new();
 
     [Fact]
     public async Task Update_is_written_to_its_file_before_it_is_acknowledged()
     {
-        using var directory = new ScoreDirectory(_disk);
+        using var directory = new ScoreDirectory(_memoryDisk);
         var store = OpenStore(directory);
         await store.WriteAsync(CreateGoldMedalChange("Gaul"));
 
-        Assert.Equal(["Gaul_medal.json"], _disk.ListFiles().Where(name => name != StorageLock.FileName));
+        Assert.Equal(["Gaul_medal.json"], _memoryDisk.ListFiles().Where(name => name != StorageLock.FileName));
         Assert.Equal(
             """[{"Bronze":0,"Silver":0,"Gold":1},{"Bronze":0,"Silver":0,"Gold":"5.000000"}]""",
-            Encoding.UTF8.GetString(_disk.ReadAllBytes("Gaul_medal.json"))
+            Encoding.UTF8.GetString(_memoryDisk.ReadAllBytes("Gaul_medal.json"))
         );
     }
 
     [Fact]
     public async Task Concurrent_increments_are_all_counted_and_loaded_at_the_next_start()
     {
-        using (var directory = new ScoreDirectory(_disk))
+        using (var directory = new ScoreDirectory(_memoryDisk))
         {
             var store = OpenStore(directory);
             await Task.WhenAll(
                 Enumerable.Range(0, 1000).Select(_ => Task.Run(() => store.WriteAsync(CreateGoldMedalChange("Gaul"))))
             );
-            Assert.Equal(1000, await GetGoldCountAsync(store, "Gaul"));
+            Assert.Equal(1000, await GetGoldMedalCountAsync(store, "Gaul"));
         }
 
-        using var reopened = new ScoreDirectory(_disk);
+        using var reopened = new ScoreDirectory(_memoryDisk);
         var restarted = OpenStore(reopened);
-        Assert.Equal(1000, await GetGoldCountAsync(restarted, "Gaul"));
+        Assert.Equal(1000, await GetGoldMedalCountAsync(restarted, "Gaul"));
         Assert.Equal(1000, (await restarted.ReadScoreboardAsync()).Rows["Gaul"]["Gold"].Value);
     }
 
@@ -53,7 +53,7 @@ public sealed class FileScoreStoreTests
             using (var directory = new ScoreDirectory(disk))
             {
                 var store = OpenStore(directory);
-                disk.InjectPermanentFailure(random.Next(20));
+                disk.InjectFailureUntilRestart(random.Next(20));
                 await Assert.ThrowsAsync<RequestFailedException>(async () =>
                 {
                     for (; acknowledged < 100; acknowledged++)
@@ -61,13 +61,13 @@ public sealed class FileScoreStoreTests
                         await store.WriteAsync(CreateGoldMedalChange("Gaul"));
                     }
                 });
-                Assert.Equal(acknowledged, await GetGoldCountAsync(store, "Gaul"));
+                Assert.Equal(acknowledged, await GetGoldMedalCountAsync(store, "Gaul"));
                 disk.SimulatePowerLoss(random);
             }
 
             using var reopened = new ScoreDirectory(disk);
             var restarted = OpenStore(reopened);
-            var recovered = await GetGoldCountAsync(restarted, "Gaul");
+            var recovered = await GetGoldMedalCountAsync(restarted, "Gaul");
             Assert.True(recovered - acknowledged is 0 or 1, $"Seed {seed}: found {recovered} of {acknowledged}.");
             await restarted.WriteAsync(CreateGoldMedalChange("Gaul"));
         }
@@ -76,19 +76,22 @@ public sealed class FileScoreStoreTests
     [Fact]
     public async Task A_slow_write_delays_neither_reads_nor_writes_to_other_files()
     {
-        var disk = new PausingDisk(_disk, "Gaul_medal.json");
+        var disk = new RenamePausingDisk(_memoryDisk, "Gaul_medal.json");
         using var directory = new ScoreDirectory(disk);
         var store = OpenStore(directory);
         var slowWrite = store.WriteAsync(CreateGoldMedalChange("Gaul"));
-        await disk.PausedSignal.Task;
+        await disk.RenamePausedSignal.Task;
 
         await store.WriteAsync(CreateGoldMedalChange("Rome"));
-        Assert.Equal((0, 1), (await GetGoldCountAsync(store, "Gaul"), await GetGoldCountAsync(store, "Rome")));
+        Assert.Equal(
+            (0, 1),
+            (await GetGoldMedalCountAsync(store, "Gaul"), await GetGoldMedalCountAsync(store, "Rome"))
+        );
         Assert.False(slowWrite.IsCompleted);
 
-        disk.ResumeSignal.SetResult();
+        disk.ResumeRenameSignal.SetResult();
         await slowWrite;
-        Assert.Equal(1, await GetGoldCountAsync(store, "Gaul"));
+        Assert.Equal(1, await GetGoldMedalCountAsync(store, "Gaul"));
     }
 
     [Theory]
@@ -102,8 +105,8 @@ public sealed class FileScoreStoreTests
     [InlineData("""[{"Gaul":1,"Gaul":3},{"Gaul":0,"Rome":0}]""")]
     public void Invalid_file_is_rejected_with_its_name_in_the_error(string content)
     {
-        _disk.SetFileContent("Luge_score.json", Encoding.UTF8.GetBytes(content));
-        using var directory = new ScoreDirectory(_disk);
+        _memoryDisk.SetFileContent("Luge_score.json", Encoding.UTF8.GetBytes(content));
+        using var directory = new ScoreDirectory(_memoryDisk);
         var error = Assert.Throws<CommandException>(() => OpenStore(directory));
         Assert.Contains("Luge_score.json", error.Message, StringComparison.Ordinal);
     }
@@ -112,8 +115,8 @@ public sealed class FileScoreStoreTests
     public void A_second_database_cannot_use_the_same_directory()
     {
         using var folder = new TemporaryFolder();
-        using var first = ScoreDirectory.Open(folder.Path);
-        var error = Assert.Throws<CommandException>(() => ScoreDirectory.Open(folder.Path));
+        using var first = ScoreDirectory.CreateAndLock(folder.Path);
+        var error = Assert.Throws<CommandException>(() => ScoreDirectory.CreateAndLock(folder.Path));
         Assert.Contains("in use by another database", error.Message, StringComparison.Ordinal);
     }
 
@@ -122,15 +125,16 @@ public sealed class FileScoreStoreTests
     private static ScoreChange CreateGoldMedalChange(string team) =>
         new(team, new Dictionary<string, ScoreCell> { ["Gold"] = new(1, "5.000000") }, ScoreChangeKind.Add);
 
-    private static async Task<long> GetGoldCountAsync(FileScoreStore store, string team) =>
+    private static async Task<long> GetGoldMedalCountAsync(FileScoreStore store, string team) =>
         (await store.ReadRowAsync(team))?["Gold"].Value ?? 0;
 
     /// <summary>Blocks the rename that replaces one file, until the test resumes it.</summary>
-    private sealed class PausingDisk(IDisk disk, string pausedFile) : IDisk
+    private sealed class RenamePausingDisk(IDisk disk, string pausedFile) : IDisk
     {
-        public TaskCompletionSource PausedSignal { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource RenamePausedSignal { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource ResumeSignal { get; } = new();
+        public TaskCompletionSource ResumeRenameSignal { get; } = new();
 
         public long FreeBytes => disk.FreeBytes;
 
@@ -138,8 +142,8 @@ public sealed class FileScoreStoreTests
         {
             if (to == pausedFile)
             {
-                PausedSignal.SetResult();
-                ResumeSignal.Task.Wait(Eventually.DefaultTimeout);
+                RenamePausedSignal.SetResult();
+                ResumeRenameSignal.Task.Wait(Eventually.DefaultTimeout);
             }
 
             disk.RenameFile(from, to);

@@ -4,8 +4,8 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>Tests <c>--store files</c> with real processes.</summary>
 [Tier(TestTier.Integration)]
-public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture olympics)
-    : IClassFixture<FileStoreProcessTests.FileStoreFixture>
+public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreClusterFixture olympics)
+    : IClassFixture<FileStoreProcessTests.FileStoreClusterFixture>
 {
     [Theory]
     [InlineData("database")]
@@ -16,42 +16,52 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
     [Fact]
     public async Task Front_ends_read_from_the_database_which_loads_files_at_startup()
     {
-        var file = Path.Combine(olympics.Folder, "ordo-data", "olympics", "scores", "Stone Curling_score.json");
-        var update = await olympics.CallAsync(
+        var file = Path.Combine(
+            olympics.WorkingFolderPath,
+            "ordo-data",
+            "olympics",
+            "scores",
+            "Stone Curling_score.json"
+        );
+        var update = await olympics.CallServerAsync(
             olympics.FrontEndAddresses[0],
             $"setScore/Stone%20Curling/3/7/{OlympicsClusterFixture.ScoreUpdateSecret}"
         );
-        Assert.True(PeerClient.IsSuccess(update), $"{update}");
+        Assert.True(HttpRpcClient.IsSuccessResponse(update), $"{update}");
         var content = await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken);
         Assert.StartsWith("""[{"Gaul":7,"Rome":3},{"Gaul":"1""", content, StringComparison.Ordinal);
 
         await olympics.KillServerAsync("database");
-        var failure = await olympics.CallAsync(olympics.FrontEndAddresses[0], "getScore/Stone%20Curling");
+        var failure = await olympics.CallServerAsync(olympics.FrontEndAddresses[0], "getScore/Stone%20Curling");
         Assert.Equal(
             $"The database at {olympics.DatabaseAddress} did not respond. Try again later.",
             $"{failure?["message"]}"
         );
-        await Eventually.TrueAsync("the page shows the error", async () => await PageContainsAsync("did not respond"));
+        await Eventually.TrueAsync("the page shows the error", async () =>
+            await WatchResponseContainsAsync("did not respond")
+        );
 
         var edited = content.Replace("\"Gaul\":7", "\"Gaul\":4711", StringComparison.Ordinal);
         await File.WriteAllTextAsync(file, edited, TestContext.Current.CancellationToken);
         await olympics.RestartServerAsync("database");
-        await olympics.WaitUntilAllRegisteredAsync();
-        var response = await olympics.CallAsync(olympics.FrontEndAddresses[1], "getScore/Stone%20Curling");
+        await olympics.WaitUntilAllServersRegisteredAsync();
+        var response = await olympics.CallServerAsync(olympics.FrontEndAddresses[1], "getScore/Stone%20Curling");
         Assert.Equal("""{"Gaul":4711,"Rome":3}""", response?["scores"]?.ToJsonString());
-        await Eventually.TrueAsync("the page shows the score", async () => await PageContainsAsync("\"Gaul\":4711"));
+        await Eventually.TrueAsync("the page shows the score", async () =>
+            await WatchResponseContainsAsync("\"Gaul\":4711")
+        );
     }
 
     [Fact]
     public async Task Switching_stores_requires_the_same_files_and_all_servers_stopped()
     {
-        await using var system = new SwitchableStoreFixture();
+        await using var system = new SwitchableStoreClusterFixture();
         await system.InitializeAsync();
-        var update = await system.CallAsync(
+        var update = await system.CallServerAsync(
             system.FrontEndAddresses[0],
             $"incrementMedalTally/Gaul/Gold/{OlympicsClusterFixture.ScoreUpdateSecret}"
         );
-        Assert.True(PeerClient.IsSuccess(update), $"{update}");
+        Assert.True(HttpRpcClient.IsSuccessResponse(update), $"{update}");
         await system.KillServerAsync("database");
 
         AssertServerStartRejected(await system.RunServerToExitAsync("database"), "add --files");
@@ -60,9 +70,9 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
             "is still running"
         );
 
-        system.StoreName = "replicated";
-        await system.RestartAllAsync();
-        var tally = await system.CallAsync(system.DatabaseAddress, "query_medal_tally_by_team/Gaul");
+        system.StoreOptionValue = "replicated";
+        await system.RestartAllServersAsync();
+        var tally = await system.CallServerAsync(system.DatabaseAddress, "query_medal_tally_by_team/Gaul");
         Assert.Equal(1, (int?)tally?["medals"]?["Gold"]);
     }
 
@@ -73,19 +83,20 @@ public sealed class FileStoreProcessTests(FileStoreProcessTests.FileStoreFixture
         Assert.Matches($"This system uses --store files, .*{advice}", string.Join('\n', server.ErrorLines));
     }
 
-    private async Task<bool> PageContainsAsync(string text) =>
-        await olympics.CallAsync(olympics.FrontEndAddresses[1], "watch/x") is { } page
+    private async Task<bool> WatchResponseContainsAsync(string text) =>
+        await olympics.CallServerAsync(olympics.FrontEndAddresses[1], "watch/x") is { } page
         && page.ToJsonString().Contains(text, StringComparison.Ordinal);
 
-    public sealed class FileStoreFixture : OlympicsClusterFixture
+    public sealed class FileStoreClusterFixture : OlympicsClusterFixture
     {
-        protected override IReadOnlyList<string> ServerArguments => ["--store", "files"];
+        protected override IReadOnlyList<string> ExtraServerArguments => ["--store", "files"];
     }
 
-    private sealed class SwitchableStoreFixture : OlympicsClusterFixture
+    private sealed class SwitchableStoreClusterFixture : OlympicsClusterFixture
     {
-        public string StoreName { get; set; } = "files";
+        public string StoreOptionValue { get; set; } = "files";
 
-        protected override IReadOnlyList<string> ServerArguments => ["--store", StoreName, "--files", "scores"];
+        protected override IReadOnlyList<string> ExtraServerArguments =>
+            ["--store", StoreOptionValue, "--files", "scores"];
     }
 }

@@ -14,7 +14,7 @@ public sealed class GroupMulticastTests
     {
         foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 2000)))
         {
-            new Simulation(seed).Run();
+            new GroupMulticastSimulation(seed).Run();
         }
     }
 
@@ -23,30 +23,33 @@ public sealed class GroupMulticastTests
     {
         public int FrontEndId => pid;
 
-        public long Incarnation => incarnation;
+        public long IncarnationNumber => incarnation;
 
-        public GroupMulticast Multicast { get; } = new(pid, incarnation);
+        public GroupMulticast MulticastStateMachine { get; } = new(pid, incarnation);
 
-        public MulticastGroup Group { get; } = new();
+        public MulticastGroup LocalGroupMembership { get; } = new();
 
-        public int AppliedChangeCount { get; set; }
+        public int AppliedGroupChangeCount { get; set; }
 
         /// <summary>What it delivered, by its place in the whole order.</summary>
-        public Dictionary<long, LamportTimestamp> DeliveryLog { get; } = [];
+        public Dictionary<long, LamportTimestamp> DeliveredTimestampsByPosition { get; } = [];
 
         /// <summary>What it took once it was in the group.</summary>
-        public List<LamportTimestamp> SubmittedRequests { get; } = [];
+        public List<LamportTimestamp> SubmittedRequestTimestamps { get; } = [];
     }
 
-    private sealed class Simulation(ulong seed)
+    private sealed class GroupMulticastSimulation(ulong seed)
     {
         private readonly SeededRandom _random = new(seed);
-        private readonly List<GroupChange> _groupChanges = [];
+        private readonly List<GroupChange> _groupChangeLog = [];
         private readonly List<SimulatedFrontEnd> _liveFrontEnds = [];
         private readonly List<SimulatedFrontEnd> _allFrontEnds = [];
-        private readonly Dictionary<(long From, long To), Queue<(long View, GroupMessage Message)>> _channels = [];
-        private readonly List<long> _unreportedCrashes = [];
-        private long _lastIncarnation;
+        private readonly Dictionary<
+            (long From, long To),
+            Queue<(long View, GroupMessage Message)>
+        > _messageQueuesByLink = [];
+        private readonly List<long> _unreportedCrashedIncarnations = [];
+        private long _lastIncarnationNumber;
 
         public void Run()
         {
@@ -54,23 +57,23 @@ public sealed class GroupMulticastTests
             StartFrontEnd(1);
             for (var step = 0; step < 1500; step++)
             {
-                Step(_random.Next(1000));
+                PerformRandomAction(_random.Next(1000));
             }
 
             for (var round = 0; round < 200; round++)
             {
-                _unreportedCrashes.ToList().ForEach(ReportCrash);
-                _liveFrontEnds.ToList().ForEach(frontEnd => ApplyGroupChanges(frontEnd, _groupChanges.Count));
-                foreach (var (from, to) in _channels.Keys.ToList())
+                _unreportedCrashedIncarnations.ToList().ForEach(ReportCrash);
+                _liveFrontEnds.ToList().ForEach(frontEnd => ApplyGroupChanges(frontEnd, _groupChangeLog.Count));
+                foreach (var (from, to) in _messageQueuesByLink.Keys.ToList())
                 {
-                    while (TryTransmit(from, to)) { }
+                    while (TryDeliverNextMessage(from, to)) { }
                 }
             }
 
             AssertInvariants();
         }
 
-        private void Step(int roll)
+        private void PerformRandomAction(int roll)
         {
             if (_liveFrontEnds.Count == 0 || roll < 4)
             {
@@ -85,34 +88,37 @@ public sealed class GroupMulticastTests
                     KillFrontEnd(target);
                     break;
                 case < 10: // Somebody takes a living one for dead.
-                    _groupChanges.Add(new GroupChange.Leave(target.Incarnation));
+                    _groupChangeLog.Add(new GroupChange.RemoveMember(target.IncarnationNumber));
                     break;
-                case < 60 when _unreportedCrashes.Count > 0:
-                    ReportCrash(_unreportedCrashes[_random.Next(_unreportedCrashes.Count)]);
+                case < 60 when _unreportedCrashedIncarnations.Count > 0:
+                    ReportCrash(_unreportedCrashedIncarnations[_random.Next(_unreportedCrashedIncarnations.Count)]);
                     break;
                 case < 200:
                     ApplyGroupChanges(
                         target,
-                        target.AppliedChangeCount + _random.Next(_groupChanges.Count - target.AppliedChangeCount + 1)
+                        target.AppliedGroupChangeCount
+                            + _random.Next(_groupChangeLog.Count - target.AppliedGroupChangeCount + 1)
                     );
                     break;
                 case < 400:
                     var count = 1 + _random.Next(3);
-                    if (target.Multicast.MulticastRequests(count) is { } timestamp)
+                    if (target.MulticastStateMachine.MulticastRequests(count) is { } timestamp)
                     {
-                        target.SubmittedRequests.AddRange(
+                        target.SubmittedRequestTimestamps.AddRange(
                             Enumerable.Range(0, count).Select(index => timestamp with { Time = timestamp.Time + index })
                         );
                     }
 
-                    CollectOutput(target);
+                    RecordDeliveriesAndSendOutbox(target);
                     break;
                 default:
-                    var channels = _channels.Keys.Where(channel => _channels[channel].Count > 0).ToList();
+                    var channels = _messageQueuesByLink
+                        .Keys.Where(channel => _messageQueuesByLink[channel].Count > 0)
+                        .ToList();
                     if (channels.Count > 0)
                     {
                         var (from, to) = channels[_random.Next(channels.Count)];
-                        TryTransmit(from, to);
+                        TryDeliverNextMessage(from, to);
                     }
 
                     break;
@@ -127,52 +133,54 @@ public sealed class GroupMulticastTests
                 KillFrontEnd(earlier);
             }
 
-            _liveFrontEnds.Add(new SimulatedFrontEnd(pid, ++_lastIncarnation));
+            _liveFrontEnds.Add(new SimulatedFrontEnd(pid, ++_lastIncarnationNumber));
             _allFrontEnds.Add(_liveFrontEnds[^1]);
-            _groupChanges.Add(new GroupChange.Join(pid, _lastIncarnation, ""));
+            _groupChangeLog.Add(new GroupChange.Join(pid, _lastIncarnationNumber, ""));
         }
 
         /// <summary>Of what it has sent each other one gets some beginning.</summary>
         private void KillFrontEnd(SimulatedFrontEnd frontEnd)
         {
             _liveFrontEnds.Remove(frontEnd);
-            _unreportedCrashes.Add(frontEnd.Incarnation);
-            foreach (var (key, channel) in _channels.ToList())
+            _unreportedCrashedIncarnations.Add(frontEnd.IncarnationNumber);
+            foreach (var (key, channel) in _messageQueuesByLink.ToList())
             {
-                if (key.To == frontEnd.Incarnation)
+                if (key.To == frontEnd.IncarnationNumber)
                 {
-                    _channels.Remove(key);
+                    _messageQueuesByLink.Remove(key);
                 }
-                else if (key.From == frontEnd.Incarnation)
+                else if (key.From == frontEnd.IncarnationNumber)
                 {
-                    _channels[key] = new(channel.Take(_random.Next(channel.Count + 1)));
+                    _messageQueuesByLink[key] = new(channel.Take(_random.Next(channel.Count + 1)));
                 }
             }
         }
 
         private void ReportCrash(long incarnation)
         {
-            _unreportedCrashes.Remove(incarnation);
-            _groupChanges.Add(new GroupChange.Leave(incarnation));
+            _unreportedCrashedIncarnations.Remove(incarnation);
+            _groupChangeLog.Add(new GroupChange.RemoveMember(incarnation));
         }
 
         private void ApplyGroupChanges(SimulatedFrontEnd frontEnd, int targetCount)
         {
             var joined = false;
-            while (frontEnd.AppliedChangeCount < targetCount)
+            while (frontEnd.AppliedGroupChangeCount < targetCount)
             {
-                frontEnd.Group.Apply(_groupChanges[frontEnd.AppliedChangeCount++]);
-                joined |= frontEnd.Group.LiveMembers.ContainsValue(frontEnd.Incarnation);
+                frontEnd.LocalGroupMembership.Apply(_groupChangeLog[frontEnd.AppliedGroupChangeCount++]);
+                joined |= frontEnd.LocalGroupMembership.LiveMembers.ContainsValue(frontEnd.IncarnationNumber);
             }
 
-            var isMember = frontEnd.Group.LiveMembers.ContainsValue(frontEnd.Incarnation);
+            var isMember = frontEnd.LocalGroupMembership.LiveMembers.ContainsValue(frontEnd.IncarnationNumber);
             if (
                 !isMember
                 && (
                     joined
-                    || _groupChanges
-                        .Take(frontEnd.AppliedChangeCount)
-                        .Any(change => change is GroupChange.Join join && join.Incarnation == frontEnd.Incarnation)
+                    || _groupChangeLog
+                        .Take(frontEnd.AppliedGroupChangeCount)
+                        .Any(change =>
+                            change is GroupChange.Join join && join.Incarnation == frontEnd.IncarnationNumber
+                        )
                 )
             )
             {
@@ -180,83 +188,93 @@ public sealed class GroupMulticastTests
                 return;
             }
 
-            frontEnd.Multicast.UpdateMembership(frontEnd.Group);
-            CollectOutput(frontEnd);
+            frontEnd.MulticastStateMachine.UpdateMembership(frontEnd.LocalGroupMembership);
+            RecordDeliveriesAndSendOutbox(frontEnd);
         }
 
-        private bool TryTransmit(long from, long to)
+        private bool TryDeliverNextMessage(long from, long to)
         {
             if (
-                _liveFrontEnds.Find(frontEnd => frontEnd.Incarnation == to) is not { } receiver
-                || !_channels.TryGetValue((from, to), out var channel)
+                _liveFrontEnds.Find(frontEnd => frontEnd.IncarnationNumber == to) is not { } receiver
+                || !_messageQueuesByLink.TryGetValue((from, to), out var channel)
                 || !channel.TryDequeue(out var message)
             )
             {
                 return false;
             }
 
-            receiver.Multicast.Receive(from, message.View, message.Message);
-            CollectOutput(receiver);
+            receiver.MulticastStateMachine.Receive(from, message.View, message.Message);
+            RecordDeliveriesAndSendOutbox(receiver);
             return true;
         }
 
-        private void CollectOutput(SimulatedFrontEnd frontEnd)
+        private void RecordDeliveriesAndSendOutbox(SimulatedFrontEnd frontEnd)
         {
-            var multicast = frontEnd.Multicast;
+            var multicast = frontEnd.MulticastStateMachine;
             var position = (multicast.Raffle?.RequestCount ?? 0) - multicast.Delivered.Count;
-            multicast.Delivered.ForEach(timestamp => frontEnd.DeliveryLog[++position] = timestamp);
+            multicast.Delivered.ForEach(timestamp => frontEnd.DeliveredTimestampsByPosition[++position] = timestamp);
             multicast.Delivered.Clear();
             foreach (var other in _liveFrontEnds.Where(other => other != frontEnd))
             {
-                if (!_channels.TryGetValue((frontEnd.Incarnation, other.Incarnation), out var channel))
+                if (
+                    !_messageQueuesByLink.TryGetValue(
+                        (frontEnd.IncarnationNumber, other.IncarnationNumber),
+                        out var channel
+                    )
+                )
                 {
-                    _channels[(frontEnd.Incarnation, other.Incarnation)] = channel = [];
+                    _messageQueuesByLink[(frontEnd.IncarnationNumber, other.IncarnationNumber)] = channel = [];
                 }
 
                 multicast.Outbox.ForEach(channel.Enqueue);
             }
 
             multicast.Outbox.Clear();
-            if (multicast.PendingChange is { } change && !_groupChanges.Contains(change))
+            if (multicast.PendingChange is { } change && !_groupChangeLog.Contains(change))
             {
-                _groupChanges.Add(change);
+                _groupChangeLog.Add(change);
             }
         }
 
         private void AssertInvariants()
         {
-            var delivered = _allFrontEnds.SelectMany(frontEnd => frontEnd.DeliveryLog.Values).ToHashSet();
+            var delivered = _allFrontEnds
+                .SelectMany(frontEnd => frontEnd.DeliveredTimestampsByPosition.Values)
+                .ToHashSet();
             foreach (var frontEnd in _liveFrontEnds)
             {
                 Assert.True(
-                    frontEnd.Multicast.Raffle is not null,
-                    $"seed {seed}: run {frontEnd.Incarnation} never learnt what was before it"
+                    frontEnd.MulticastStateMachine.Raffle is not null,
+                    $"seed {seed}: run {frontEnd.IncarnationNumber} never learnt what was before it"
                 );
                 Assert.True(
-                    frontEnd.Multicast.Raffle.RequestCount == _liveFrontEnds[0].Multicast.Raffle!.RequestCount,
-                    $"seed {seed}: counts {string.Join(' ', _liveFrontEnds.Select(other => other.Multicast.Raffle?.RequestCount))}"
+                    frontEnd.MulticastStateMachine.Raffle.RequestCount
+                        == _liveFrontEnds[0].MulticastStateMachine.Raffle!.RequestCount,
+                    $"seed {seed}: counts {string.Join(' ', _liveFrontEnds.Select(other => other.MulticastStateMachine.Raffle?.RequestCount))}"
                 );
                 Assert.True(
-                    frontEnd.Multicast.Raffle.Entries.SequenceEqual(_liveFrontEnds[0].Multicast.Raffle!.Entries),
+                    frontEnd.MulticastStateMachine.Raffle.Entries.SequenceEqual(
+                        _liveFrontEnds[0].MulticastStateMachine.Raffle!.Entries
+                    ),
                     $"seed {seed}: other entries"
                 );
                 Assert.True(
-                    frontEnd.DeliveryLog.All(entry =>
-                        !_liveFrontEnds[0].DeliveryLog.TryGetValue(entry.Key, out var timestamp)
+                    frontEnd.DeliveredTimestampsByPosition.All(entry =>
+                        !_liveFrontEnds[0].DeliveredTimestampsByPosition.TryGetValue(entry.Key, out var timestamp)
                         || timestamp == entry.Value
                     ),
                     $"seed {seed}: another order"
                 );
                 Assert.True(
                     frontEnd
-                        .DeliveryLog.OrderBy(entry => entry.Key)
+                        .DeliveredTimestampsByPosition.OrderBy(entry => entry.Key)
                         .Select(entry => entry.Value)
-                        .SequenceEqual(frontEnd.DeliveryLog.Values.Order()),
+                        .SequenceEqual(frontEnd.DeliveredTimestampsByPosition.Values.Order()),
                     $"seed {seed}: not in the order of the stamps"
                 );
                 Assert.True(
-                    frontEnd.SubmittedRequests.All(delivered.Contains),
-                    $"seed {seed}: a request of run {frontEnd.Incarnation} is lost"
+                    frontEnd.SubmittedRequestTimestamps.All(delivered.Contains),
+                    $"seed {seed}: a request of run {frontEnd.IncarnationNumber} is lost"
                 );
             }
         }

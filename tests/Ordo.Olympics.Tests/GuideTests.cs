@@ -2,7 +2,7 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>What the guide tells a reader to type works, typed in a shell in the order of the page.</summary>
 [Tier(TestTier.Integration)]
-public sealed class GuideTests(OlympicsUpFixture olympics) : IClassFixture<OlympicsUpFixture>
+public sealed class GuideTests(OlympicsUpCommandFixture olympics) : IClassFixture<OlympicsUpCommandFixture>
 {
     [Fact]
     public async Task Every_command_of_the_guide_works()
@@ -18,7 +18,10 @@ public sealed class GuideTests(OlympicsUpFixture olympics) : IClassFixture<Olymp
             ProcessResult result = null!;
             await Eventually.TrueAsync("the dispatcher finds a front-end", async () =>
             {
-                await using var shell = TestProcess.StartShell(olympics.Folder, olympics.ReplaceDefaultPorts(line));
+                await using var shell = TestChildProcess.StartShellCommand(
+                    olympics.WorkingFolderPath,
+                    olympics.ReplaceDefaultPorts(line)
+                );
                 result = await shell.WaitForResultAsync();
                 return !result.OutputLines.Any(outputLine =>
                     outputLine.Contains("No front end is available", StringComparison.Ordinal)

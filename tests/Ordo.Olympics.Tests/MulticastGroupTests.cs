@@ -24,7 +24,7 @@ public sealed class MulticastGroupTests
     [Fact]
     public void The_foreign_member_is_removed_when_another_member_fails()
     {
-        _group.Apply(new GroupChange.Leave(Incarnation: 11));
+        _group.Apply(new GroupChange.RemoveMember(Incarnation: 11));
         Assert.Null(_group.ForeignMember);
         Assert.Equal([0], _group.LiveMembers.Keys);
     }
@@ -32,7 +32,7 @@ public sealed class MulticastGroupTests
     [Fact]
     public void A_stale_failure_report_does_not_remove_the_foreign_member()
     {
-        _group.Apply(new GroupChange.Leave(Incarnation: 9));
+        _group.Apply(new GroupChange.RemoveMember(Incarnation: 9));
         Assert.Equal(new ForeignMember(7, Incarnation: 17, "a:7", View: 3), _group.ForeignMember);
     }
 }

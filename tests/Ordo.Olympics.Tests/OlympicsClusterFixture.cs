@@ -8,19 +8,19 @@ public class OlympicsClusterFixture : IAsyncLifetime
 {
     public const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";
 
-    public const int PortCount = 240; // For each server one, one 100 above for its member's peers, and one 200 above for clients of that.
+    public const int ReservedPortCount = 240; // For each server one, one 100 above for its member's peers, and one 200 above for clients of that.
 
     /// <summary>As with the default ports, the database has the highest address and so loses a tied election.</summary>
     private const int DatabasePortOffset = 30;
 
-    private const int ConcurrentClients = 4;
+    private const int ConcurrentClientCount = 4;
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly Dictionary<string, TestProcess> _serverProcesses = [];
-    private readonly PeerClient _peerClient = new(timeoutSeconds: 10);
-    private readonly int _basePort = FreePorts.AllocateRange(PortCount);
+    private readonly TemporaryFolder _tempFolder = new();
+    private readonly Dictionary<string, TestChildProcess> _serverProcesses = [];
+    private readonly HttpRpcClient _peerClient = new(timeoutSeconds: 10);
+    private readonly int _basePort = TestPortAllocator.AllocateTcpRange(ReservedPortCount);
 
-    public string Folder => _folder.Path;
+    public string WorkingFolderPath => _tempFolder.Path;
 
     public string DispatcherAddress => $"127.0.0.1:{_basePort}";
 
@@ -34,34 +34,34 @@ public class OlympicsClusterFixture : IAsyncLifetime
 
     protected virtual int FrontEndCount => 2;
 
-    protected virtual IReadOnlyList<string> ServerArguments => [];
+    protected virtual IReadOnlyList<string> ExtraServerArguments => [];
 
     public async ValueTask InitializeAsync()
     {
-        ServerNames.ToList().ForEach(StartServer);
-        await Task.WhenAll(_serverProcesses.Values.Select(WaitUntilStartedAsync));
-        await WaitUntilAllRegisteredAsync();
+        ServerNames.ToList().ForEach(StartAndTrackServer);
+        await Task.WhenAll(_serverProcesses.Values.Select(WaitForServerStartupLineAsync));
+        await WaitUntilAllServersRegisteredAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_serverProcesses.Values.Select(server => server.DisposeAsync().AsTask()));
         _peerClient.Dispose();
-        _folder.Dispose();
+        _tempFolder.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    public Task KillServerAsync(string name) => _serverProcesses[name].KillAsync();
+    public Task KillServerAsync(string name) => _serverProcesses[name].KillAndWaitAsync();
 
-    public int GetProcessId(string name) => _serverProcesses[name].ProcessId;
+    public int GetServerProcessId(string name) => _serverProcesses[name].ProcessId;
 
-    public IReadOnlyList<string> GetOutputLines(string name) => _serverProcesses[name].OutputLines;
+    public IReadOnlyList<string> GetServerOutputLines(string name) => _serverProcesses[name].OutputLines;
 
     public async Task KillAndRestartServerAsync(string name)
     {
         await KillServerAsync(name);
         await RestartServerAsync(name);
-        await WaitUntilAllRegisteredAsync();
+        await WaitUntilAllServersRegisteredAsync();
     }
 
     /// <summary>Adds medals during a fault, and checks that every server then has all acknowledged ones.</summary>
@@ -69,17 +69,17 @@ public class OlympicsClusterFixture : IAsyncLifetime
     {
         var before = -1;
         await Eventually.TrueAsync("the database responds", async () =>
-            (before = await GetGoldCountAsync(DatabaseAddress)) >= 0
+            (before = await GetGaulGoldMedalCountAsync(DatabaseAddress)) >= 0
         );
         var (acknowledged, unconfirmed) = (0, 0);
         var scenario = RunScenarioAsync();
-        await Task.WhenAll(Enumerable.Range(0, ConcurrentClients).Select(_ => AddMedalsAsync()));
+        await Task.WhenAll(Enumerable.Range(0, ConcurrentClientCount).Select(_ => AddMedalsAsync()));
         await scenario;
 
         int[] tallies = [];
         await Eventually.TrueAsync("every server has the same tally", async () =>
         {
-            tallies = await Task.WhenAll(FrontEndAddresses.Append(DatabaseAddress).Select(GetGoldCountAsync));
+            tallies = await Task.WhenAll(FrontEndAddresses.Append(DatabaseAddress).Select(GetGaulGoldMedalCountAsync));
             return tallies[0] >= 0 && tallies.Distinct().Count() == 1;
         });
         Assert.InRange(tallies[0] - before, acknowledged, acknowledged + unconfirmed);
@@ -105,7 +105,9 @@ public class OlympicsClusterFixture : IAsyncLifetime
                     TestContext.Current.CancellationToken,
                     request
                 );
-                Interlocked.Increment(ref PeerClient.IsSuccess(response) ? ref acknowledged : ref unconfirmed);
+                Interlocked.Increment(
+                    ref HttpRpcClient.IsSuccessResponse(response) ? ref acknowledged : ref unconfirmed
+                );
             }
         }
     }
@@ -113,48 +115,49 @@ public class OlympicsClusterFixture : IAsyncLifetime
     public async Task RestartServerAsync(string name)
     {
         await _serverProcesses[name].DisposeAsync();
-        StartServer(name);
-        await WaitUntilStartedAsync(_serverProcesses[name]);
+        StartAndTrackServer(name);
+        await WaitForServerStartupLineAsync(_serverProcesses[name]);
     }
 
     /// <summary>Runs a server with other options than the rest, and waits until it exits.</summary>
     public async Task<ProcessResult> RunServerToExitAsync(string name, params IReadOnlyList<string> options)
     {
-        await using var server = StartProcess(name, options);
+        await using var server = StartServerProcess(name, options);
         return await server.WaitForResultAsync();
     }
 
     /// <summary>Kills all servers and starts them again with the current options.</summary>
-    public async Task RestartAllAsync()
+    public async Task RestartAllServersAsync()
     {
         await Task.WhenAll(_serverProcesses.Values.Select(server => server.DisposeAsync().AsTask()));
         await InitializeAsync();
     }
 
-    public Task<JsonObject?> CallAsync(string server, string request) =>
+    public Task<JsonObject?> CallServerAsync(string server, string request) =>
         _peerClient.CallAsync(server, request, TestContext.Current.CancellationToken);
 
-    public Task WaitUntilAllRegisteredAsync()
+    public Task WaitUntilAllServersRegisteredAsync()
     {
         JsonObject? response = null;
         return Eventually.TrueAsync(
-            () => $"all servers are listed. The dispatcher's last response was '{response}'.\n{DescribeServers()}",
+            () =>
+                $"all servers are listed. The dispatcher's last response was '{response}'.\n{FormatServerProcessStatuses()}",
             async () =>
             {
-                response = await CallAsync(DispatcherAddress, "getAllServers");
+                response = await CallServerAsync(DispatcherAddress, "getAllServers");
                 return response?["servers"]?.AsArray().Count == FrontEndCount + 1;
             }
         );
     }
 
     /// <summary>Returns the gold medals of Gaul at a server, or -1 if the request fails.</summary>
-    private async Task<int> GetGoldCountAsync(string server)
+    private async Task<int> GetGaulGoldMedalCountAsync(string server)
     {
         var request = server == DatabaseAddress ? "query_medal_tally_by_team/Gaul" : "getMedalTally/Gaul";
-        return (int?)(await CallAsync(server, request))?["medals"]?["Gold"] ?? -1;
+        return (int?)(await CallServerAsync(server, request))?["medals"]?["Gold"] ?? -1;
     }
 
-    private string DescribeServers() =>
+    private string FormatServerProcessStatuses() =>
         string.Join(
             '\n',
             _serverProcesses.Select(server =>
@@ -163,14 +166,15 @@ public class OlympicsClusterFixture : IAsyncLifetime
             )
         );
 
-    private static Task WaitUntilStartedAsync(TestProcess server) =>
+    private static Task WaitForServerStartupLineAsync(TestChildProcess server) =>
         server.WaitForOutputLineAsync(line => line.StartsWith("Starting", StringComparison.Ordinal));
 
-    private void StartServer(string name) => _serverProcesses[name] = StartProcess(name, ServerArguments);
+    private void StartAndTrackServer(string name) =>
+        _serverProcesses[name] = StartServerProcess(name, ExtraServerArguments);
 
-    private TestProcess StartProcess(string name, IReadOnlyList<string> options) =>
-        TestProcess.StartOrdo(
-            _folder.Path,
+    private TestChildProcess StartServerProcess(string name, IReadOnlyList<string> options) =>
+        TestChildProcess.StartOrdo(
+            _tempFolder.Path,
             [
                 "olympics",
                 .. name.Split(' '),

@@ -18,7 +18,7 @@ public sealed class RegistryStateTests
                 Enumerable.Range(0, frontEnds).ToList().ForEach(port => SendHeartbeat(servers, port));
                 var loads = Enumerable
                     .Range(0, clients)
-                    .Select(_ => servers.Apply(new RegistryChange.AssignClient())!)
+                    .Select(_ => servers.Apply(new RegistryChange.AssignClientToFrontEnd())!)
                     .CountBy(server => server)
                     .Select(load => load.Value)
                     .ToList();
@@ -45,14 +45,14 @@ public sealed class RegistryStateTests
         SendHeartbeat(_registry, 2);
         Assert.Equal(
             ["a:1", "a:2", "a:1"],
-            Enumerable.Range(0, 3).Select(_ => _registry.Apply(new RegistryChange.AssignClient()))
+            Enumerable.Range(0, 3).Select(_ => _registry.Apply(new RegistryChange.AssignClientToFrontEnd()))
         );
         SendHeartbeat(_registry, 1);
-        Assert.Equal("a:2", _registry.Apply(new RegistryChange.AssignClient()));
+        Assert.Equal("a:2", _registry.Apply(new RegistryChange.AssignClientToFrontEnd()));
         SendHeartbeat(_registry, 2, incarnation: 2);
         Assert.Equal(
             ["a:2", "a:2", "a:1"],
-            Enumerable.Range(0, 3).Select(_ => _registry.Apply(new RegistryChange.AssignClient()))
+            Enumerable.Range(0, 3).Select(_ => _registry.Apply(new RegistryChange.AssignClientToFrontEnd()))
         );
     }
 
@@ -64,12 +64,12 @@ public sealed class RegistryStateTests
         {
             SendHeartbeat(_registry, 2);
             _ = second == 0 ? SendHeartbeat(_registry, 1) : null;
-            Assert.Equal(second == 3 ? 1 : 0, TickDetectorAndCountChanges(detector));
+            Assert.Equal(second == 3 ? 1 : 0, TickDetectorAndApplyChanges(detector));
         }
 
         Assert.Equal(["a:2"], _registry.Ring.Select(server => server.Address));
         SendHeartbeat(_registry, 1);
-        Assert.Equal("a:1", _registry.Apply(new RegistryChange.AssignClient()));
+        Assert.Equal("a:1", _registry.Apply(new RegistryChange.AssignClientToFrontEnd()));
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public sealed class RegistryStateTests
         Assert.Null(_registry.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
         SendHeartbeat(_registry, 1);
         Assert.Null(_registry.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
-        _registry.Apply(new RegistryChange.AssignClient());
+        _registry.Apply(new RegistryChange.AssignClientToFrontEnd());
         Assert.Equal("a:1", _registry.Apply(new RegistryChange.AdjustClientCount("a:1", -1)));
     }
 
@@ -98,11 +98,11 @@ public sealed class RegistryStateTests
         Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         for (var second = 0; second < 10; second++)
         {
-            Assert.Equal(0, TickDetectorAndCountChanges(detector));
+            Assert.Equal(0, TickDetectorAndApplyChanges(detector));
             Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         }
 
-        Assert.Equal(1, TickDetectorAndCountChanges(detector));
+        Assert.Equal(1, TickDetectorAndApplyChanges(detector));
         Assert.NotNull(_registry.Apply(new RegistryChange.AcquireElectionLock()));
         _registry.Apply(new RegistryChange.ReleaseElectionLock(Election: 1)); // The late word of the first one.
         Assert.Null(_registry.Apply(new RegistryChange.AcquireElectionLock()));
@@ -122,9 +122,9 @@ public sealed class RegistryStateTests
     private static string? SendHeartbeat(RegistryState servers, int port, long incarnation = 1) =>
         servers.Apply(new RegistryChange.Heartbeat(new ServerEntry($"a:{port}", ServerTier.FrontEnd, incarnation, 0)));
 
-    private int TickDetectorAndCountChanges(FailureDetector detector)
+    private int TickDetectorAndApplyChanges(FailureDetector detector)
     {
-        var changes = detector.Tick(_registry);
+        var changes = detector.TickAndDetectTimeouts(_registry);
         changes.ToList().ForEach(change => _registry.Apply(change));
         return changes.Count;
     }

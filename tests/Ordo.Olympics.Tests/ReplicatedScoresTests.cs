@@ -9,21 +9,21 @@ namespace Ordo.Olympics.Tests;
 /// <summary>What a server does with its copy of the scores besides showing it at once.</summary>
 public sealed class ReplicatedScoresTests : IAsyncLifetime
 {
-    private OrdoTestMember _member = null!;
+    private OrdoTestMember _ordoTestMember = null!;
     private IReplica<Scoreboard> _scoreboardReplica = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        _member = await OrdoTestMember.StartAsync();
-        _scoreboardReplica = await _member.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
+        _ordoTestMember = await OrdoTestMember.StartAsync();
+        _scoreboardReplica = await _ordoTestMember.Client.GetTopic("olympics").JoinAsync<Scoreboard>();
     }
 
     public async ValueTask DisposeAsync()
     {
         await _scoreboardReplica.DisposeAsync();
-        await _member.DisposeAsync();
+        await _ordoTestMember.DisposeAsync();
     }
 
     [Fact]
@@ -42,14 +42,16 @@ public sealed class ReplicatedScoresTests : IAsyncLifetime
     [Fact]
     public async Task Raffle_can_draw_from_the_cluster_log()
     {
-        await using var group = await _member
+        await using var group = await _ordoTestMember
             .Client.GetTopic("olympics-requests")
-            .JoinAsync<ReplicatedMulticastGroup>(cancellationToken: Cancellation);
+            .JoinAsync<ReplicatedMulticastGroup>(cancellationToken: TestCancellationToken);
         var multicast = new MulticastLoop(3, "", group, usesClusterLog: true);
         using var stop = new CancellationTokenSource();
         var reportLoop = multicast.ReportRequestCountsToClusterAsync(stop.Token);
-        Enumerable.Range(0, 250).ToList().ForEach(_ => multicast.AddClientRequest());
-        await Eventually.TrueAsync("two requests may win", () => multicast.ClusterLogRaffle.Raffle.Entries.Count == 2);
+        Enumerable.Range(0, 250).ToList().ForEach(_ => multicast.CountClientRequestForOrdering());
+        await Eventually.TrueAsync("two requests may win", () =>
+            multicast.ClusterLogRaffleAndWinners.Raffle.Entries.Count == 2
+        );
         Assert.Equal(("(100, 3)", "(200, 3)"), (multicast.ChooseRaffleWinner(0), multicast.ChooseRaffleWinner(0.5)));
         await multicast.CommitRaffleDrawAsync();
         Assert.Null(multicast.ChooseRaffleWinner(0));

@@ -10,8 +10,8 @@ public sealed class RpcRouterTests
     [Fact]
     public async Task Quorum_loss_error_states_the_cause_and_the_outcome()
     {
-        var unavailable = await GetErrorMessageAsync(new OrdoUnavailableException("Timed out."));
-        var outcomeUnknown = await GetErrorMessageAsync(new OrdoOutcomeUnknownException("Timed out."));
+        var unavailable = await GetResponseMessageForExceptionAsync(new OrdoUnavailableException("Timed out."));
+        var outcomeUnknown = await GetResponseMessageForExceptionAsync(new OrdoOutcomeUnknownException("Timed out."));
 
         Assert.Matches("^No quorum .* the database and front ends 0 and 1.* Nothing was changed", unavailable);
         Assert.Matches("^No quorum .* the database and front ends 0 and 1.* The outcome is unknown", outcomeUnknown);
@@ -21,10 +21,12 @@ public sealed class RpcRouterTests
     public async Task Cluster_rejection_is_not_reported_as_quorum_loss() =>
         Assert.Equal(
             "Too long.",
-            await GetErrorMessageAsync(new OrdoRejectedException(OrdoErrorCode.InvalidRequest, "Too long."))
+            await GetResponseMessageForExceptionAsync(
+                new OrdoRejectedException(OrdoErrorCode.InvalidRequest, "Too long.")
+            )
         );
 
-    private static async Task<string> GetErrorMessageAsync(OrdoException error)
+    private static async Task<string> GetResponseMessageForExceptionAsync(OrdoException error)
     {
         var methods = new Dictionary<(string, int), RpcHandler> { [("newElection", 0)] = _ => throw error };
         using var body = new MemoryStream();

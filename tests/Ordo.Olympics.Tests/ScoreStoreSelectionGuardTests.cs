@@ -10,30 +10,32 @@ namespace Ordo.Olympics.Tests;
 /// <summary>Tests which store a server may use after the servers of an earlier run have stopped.</summary>
 public sealed class ScoreStoreSelectionGuardTests : IAsyncLifetime
 {
-    private OrdoTestMember _member = null!;
+    private OrdoTestMember _ordoTestMember = null!;
     private IReplica<ReplicatedServerRegistry> _registryReplica = null!;
-    private ServerRegistry _registry = null!;
+    private ServerRegistry _serverRegistry = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     public async ValueTask InitializeAsync()
     {
-        _member = await OrdoTestMember.StartAsync();
-        _registryReplica = await _member.Client.GetTopic("olympics-servers").JoinAsync<ReplicatedServerRegistry>();
+        _ordoTestMember = await OrdoTestMember.StartAsync();
+        _registryReplica = await _ordoTestMember
+            .Client.GetTopic("olympics-servers")
+            .JoinAsync<ReplicatedServerRegistry>();
         var stopped = new ServerEntry(
-            $"127.0.0.1:{FreePorts.AllocateTcp()}",
+            $"127.0.0.1:{TestPortAllocator.AllocateTcp()}",
             ServerTier.Database,
             Incarnation: 1,
             ClockOffset: 0
         );
         await _registryReplica.SubmitAsync(new RegistryChange.Heartbeat(stopped));
-        _registry = new ServerRegistry(_registryReplica, stopped);
+        _serverRegistry = new ServerRegistry(_registryReplica, stopped);
     }
 
     public async ValueTask DisposeAsync()
     {
         await _registryReplica.DisposeAsync();
-        await _member.DisposeAsync();
+        await _ordoTestMember.DisposeAsync();
     }
 
     [Theory]
@@ -48,33 +50,35 @@ public sealed class ScoreStoreSelectionGuardTests : IAsyncLifetime
         string advice
     )
     {
-        await RegisterStoreAsync(oldStore, oldDirectory);
+        await CreateGuardAndRegisterStoreAsync(oldStore, oldDirectory);
 
-        var error = await Assert.ThrowsAsync<CommandException>(() => RegisterStoreAsync(newStore, newDirectory));
+        var error = await Assert.ThrowsAsync<CommandException>(() =>
+            CreateGuardAndRegisterStoreAsync(newStore, newDirectory)
+        );
 
         Assert.Contains(advice, error.Message, StringComparison.Ordinal);
-        Assert.Equal((oldStore, oldDirectory), _registry.Read(state => (state.Store, state.ScoreDirectory)));
+        Assert.Equal((oldStore, oldDirectory), _serverRegistry.Read(state => (state.Store, state.ScoreDirectory)));
     }
 
     [Fact]
     public async Task A_switch_with_the_same_directory_succeeds_and_stops_a_server_that_missed_it()
     {
-        var oldGuard = await RegisterStoreAsync("replicated", "/a");
-        var watching = oldGuard.WatchForStoreSwitchAsync(Cancellation);
+        var oldGuard = await CreateGuardAndRegisterStoreAsync("replicated", "/a");
+        var watching = oldGuard.ThrowWhenStoreSwitchesAsync(TestCancellationToken);
         Assert.False(watching.IsCompleted);
 
-        await RegisterStoreAsync("files", "/a");
+        await CreateGuardAndRegisterStoreAsync("files", "/a");
 
         var error = await Assert.ThrowsAsync<CommandException>(() =>
-            watching.WaitAsync(Eventually.DefaultTimeout, Cancellation)
+            watching.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken)
         );
         Assert.Contains("switched to --store files", error.Message, StringComparison.Ordinal);
     }
 
-    private async Task<ScoreStoreSelectionGuard> RegisterStoreAsync(string store, string? directory)
+    private async Task<ScoreStoreSelectionGuard> CreateGuardAndRegisterStoreAsync(string store, string? directory)
     {
-        var guard = new ScoreStoreSelectionGuard(_registry, store, directory);
-        await guard.RegisterStoreAsync(ServerTier.Database, Cancellation);
+        var guard = new ScoreStoreSelectionGuard(_serverRegistry, store, directory);
+        await guard.RegisterOrSwitchStoreAsync(ServerTier.Database, TestCancellationToken);
         return guard;
     }
 }

@@ -6,9 +6,9 @@ namespace Ordo.Olympics.Tests;
 
 /// <summary>The pages as Chromium shows them, of servers that one command has started.</summary>
 [Tier(TestTier.Integration)]
-public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpFixture olympics)
+public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpCommandFixture olympics)
     : IClassFixture<ChromiumFixture>,
-        IClassFixture<OlympicsUpFixture>
+        IClassFixture<OlympicsUpCommandFixture>
 {
     [Fact]
     public async Task The_page_switches_to_another_front_end_when_its_own_is_killed()
@@ -19,7 +19,7 @@ public sealed class ScoreboardPageTests(ChromiumFixture chromium, OlympicsUpFixt
         await page.GetByRole(AriaRole.Button, new() { Name = "Kill Front-end 0" }).ClickAsync();
         await Expect(page.Locator("#state")).ToHaveTextAsync($"live from {olympics.GetFrontEndAddress(1)}");
         await Eventually.TrueAsync("a score is set", async () =>
-            $"{(await olympics.CallAsync(1, $"setScore/Luge/3/4711/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
+            $"{(await olympics.CallFrontEndAsync(1, $"setScore/Luge/3/4711/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
             == "success"
         );
         await Expect(page.Locator("#scores")).ToContainTextAsync("4711");

@@ -33,16 +33,19 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
     [Fact]
     public async Task A_paused_front_end_rejoins_the_multicast()
     {
-        UnixProcess.Suspend(olympics.GetProcessId("frontend 0"));
-        await Eventually.TrueAsync("the order goes on without it", async () => await IsRequestDeliveredAsync(1));
-        await Eventually.TrueAsync("its silence is noticed", async () =>
-            (await olympics.CallAsync(olympics.DispatcherAddress, "getAllFrontEndServers"))?["servers"]?.AsArray().Count
-            == 1
+        UnixProcess.Suspend(olympics.GetServerProcessId("frontend 0"));
+        await Eventually.TrueAsync("the order goes on without it", async () =>
+            await SendRequestAndCheckDeliveryAsync(1)
         );
-        UnixProcess.Resume(olympics.GetProcessId("frontend 0"));
-        await olympics.WaitUntilAllRegisteredAsync();
+        await Eventually.TrueAsync("its silence is noticed", async () =>
+            (await olympics.CallServerAsync(olympics.DispatcherAddress, "getAllFrontEndServers"))
+                ?["servers"]?.AsArray()
+                .Count == 1
+        );
+        UnixProcess.Resume(olympics.GetServerProcessId("frontend 0"));
+        await olympics.WaitUntilAllServersRegisteredAsync();
         await Eventually.TrueAsync("both order requests again", async () =>
-            await IsRequestDeliveredAsync(0) && await IsRequestDeliveredAsync(1)
+            await SendRequestAndCheckDeliveryAsync(0) && await SendRequestAndCheckDeliveryAsync(1)
         );
     }
 
@@ -51,7 +54,7 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
     {
         var received = new ConcurrentQueue<string>();
         await using var listener = new KestrelHost();
-        listener.ListenHttp(IPEndPoint.Parse($"127.0.0.1:{FreePorts.AllocateTcp()}"));
+        listener.ListenHttp(IPEndPoint.Parse($"127.0.0.1:{TestPortAllocator.AllocateTcp()}"));
         listener.MapRoutes(app =>
             app.Run(context =>
             {
@@ -60,25 +63,25 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
             })
         );
         await listener.StartAsync(TestContext.Current.CancellationToken);
-        await olympics.CallAsync(
+        await olympics.CallServerAsync(
             olympics.FrontEndAddresses[0],
             $"registerClient/127.0.0.1:{listener.FirstHttpPort}/Luge"
         );
         await olympics.KillServerAsync("frontend 0");
         await Eventually.TrueAsync("a score is set", async () =>
-            $"{(await olympics.CallAsync(olympics.FrontEndAddresses[1], $"setScore/Luge/4/5/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
+            $"{(await olympics.CallServerAsync(olympics.FrontEndAddresses[1], $"setScore/Luge/4/5/{OlympicsClusterFixture.ScoreUpdateSecret}"))?["response"]}"
             == "success"
         );
         await Eventually.TrueAsync("it is told", () => received.Contains("pushUpdate/Luge/4/5"));
         await olympics.RestartServerAsync("frontend 0");
-        await olympics.WaitUntilAllRegisteredAsync();
+        await olympics.WaitUntilAllServersRegisteredAsync();
     }
 
     /// <summary>Whether a request to a front-end comes into the order of all of them.</summary>
-    private async Task<bool> IsRequestDeliveredAsync(int frontEnd)
+    private async Task<bool> SendRequestAndCheckDeliveryAsync(int frontEnd)
     {
         var before = await GetDeliveredCountAsync();
-        await olympics.CallAsync(olympics.FrontEndAddresses[frontEnd], "getScore/Luge");
+        await olympics.CallServerAsync(olympics.FrontEndAddresses[frontEnd], "getScore/Luge");
         for (var attempt = 0; attempt < 20; attempt++)
         {
             if (await GetDeliveredCountAsync() is { } count && count > before)
@@ -91,7 +94,7 @@ public sealed class ServerFailureTests(OlympicsClusterFixture olympics) : IClass
 
         async Task<long?> GetDeliveredCountAsync() =>
             (long?)
-                (await olympics.CallAsync(olympics.FrontEndAddresses[frontEnd], "watch/x"))
+                (await olympics.CallServerAsync(olympics.FrontEndAddresses[frontEnd], "watch/x"))
                     ?["status"]
                     ?["orders"]
                     ?[0]

@@ -18,11 +18,11 @@ public sealed class TierEndpointsTests : IAsyncLifetime
 {
     private const string ScoreUpdateSecret = "3f7ec58a7fb3617730d1d458de624044";
 
-    private readonly PeerClient _peerClient = new(timeoutSeconds: Eventually.DefaultTimeout.TotalSeconds);
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly HttpRpcClient _peerClient = new(timeoutSeconds: Eventually.DefaultTimeout.TotalSeconds);
+    private readonly HttpClient _httpClient = new(new SocketsHttpHandler { UseProxy = false });
     private readonly List<IAsyncDisposable> _disposables = [];
     private readonly List<string> _frontEndAddresses = [];
-    private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _teardownTokenSource = new();
     private readonly FakeTimeProvider _timeProvider = new();
     private string _databaseAddress = "";
     private string _dispatcherAddress = "";
@@ -39,8 +39,8 @@ public sealed class TierEndpointsTests : IAsyncLifetime
             _disposables.Add(group);
             var board = await OpenReplicatedStoreAsync(member.Client);
             var pushNotifier = new PushNotifier(registry, board, () => _frontEndAddresses, _peerClient);
-            _ = pushNotifier.RunAsync(_stop.Token);
-            await StartServerAsync(
+            _ = pushNotifier.RunAsync(_teardownTokenSource.Token);
+            await StartRpcServerAsync(
                 address,
                 TierEndpoints.ForFrontEnd(
                     CreateScoreService(board),
@@ -53,12 +53,12 @@ public sealed class TierEndpointsTests : IAsyncLifetime
             _frontEndAddresses.Add(address);
         }
 
-        _databaseAddress = await StartServerAsync(
+        _databaseAddress = await StartRpcServerAsync(
             AllocateAddress(),
             TierEndpoints.ForDatabase(CreateScoreService(await OpenReplicatedStoreAsync(member.Client)))
         );
         _dispatcherAddress = AllocateAddress();
-        await StartServerAsync(
+        await StartRpcServerAsync(
             _dispatcherAddress,
             TierEndpoints.ForDispatcher(
                 await RegisterServerAsync(member.Client, _dispatcherAddress, ServerTier.Dispatcher),
@@ -69,21 +69,21 @@ public sealed class TierEndpointsTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _teardownTokenSource.CancelAsync();
         foreach (var disposable in Enumerable.Reverse(_disposables))
         {
             await disposable.DisposeAsync();
         }
 
-        _http.Dispose();
+        _httpClient.Dispose();
         _peerClient.Dispose();
-        _stop.Dispose();
+        _teardownTokenSource.Dispose();
     }
 
     [Fact]
     public async Task Medal_tally_is_initially_zero()
     {
-        var response = await CallAsync(_frontEndAddresses[0], "getMedalTally/Rome");
+        var response = await CallServerAsync(_frontEndAddresses[0], "getMedalTally/Rome");
         Assert.Equal(
             """{"response":"success","medals":{"Bronze":0,"Silver":0,"Gold":0},"time":{"Bronze":0,"Silver":0,"Gold":0}}""",
             response.ToJsonString()
@@ -96,10 +96,10 @@ public sealed class TierEndpointsTests : IAsyncLifetime
         Assert.Equal(
             """{"response":"success"}""",
             (
-                await CallAsync(_frontEndAddresses[0], $"/setScore/Stone%20Curling/3/7/{ScoreUpdateSecret}/")
+                await CallServerAsync(_frontEndAddresses[0], $"/setScore/Stone%20Curling/3/7/{ScoreUpdateSecret}/")
             ).ToJsonString()
         );
-        var response = await CallAsync(_frontEndAddresses[0], "getScore/Stone%20Curling");
+        var response = await CallServerAsync(_frontEndAddresses[0], "getScore/Stone%20Curling");
         Assert.Equal("""{"Gaul":7,"Rome":3}""", response["scores"]!.ToJsonString());
         Assert.Matches("^[0-9]{10}\\.[0-9]{6}$", (string)response["time"]!["Gaul"]!);
     }
@@ -111,11 +111,14 @@ public sealed class TierEndpointsTests : IAsyncLifetime
             Enumerable
                 .Range(0, 1000)
                 .Select(number =>
-                    CallAsync(_frontEndAddresses[number % 2], $"incrementMedalTally/Gaul/gold/{ScoreUpdateSecret}")
+                    CallServerAsync(
+                        _frontEndAddresses[number % 2],
+                        $"incrementMedalTally/Gaul/gold/{ScoreUpdateSecret}"
+                    )
                 )
         );
-        await CallAsync(_databaseAddress, $"increment_medal_tally/Gaul/Gold/{ScoreUpdateSecret}/1795173585.5");
-        var response = await CallAsync(_databaseAddress, "query_medal_tally_by_team/Gaul");
+        await CallServerAsync(_databaseAddress, $"increment_medal_tally/Gaul/Gold/{ScoreUpdateSecret}/1795173585.5");
+        var response = await CallServerAsync(_databaseAddress, "query_medal_tally_by_team/Gaul");
         Assert.Equal(
             (1001, "1795173585.500000"),
             ((int)response["medals"]!["Gold"]!, (string)response["time"]!["Gold"]!)
@@ -133,7 +136,7 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     [InlineData("", "Invalid Request '/'")]
     public async Task Invalid_request_fails_with_a_reason(string request, string reason)
     {
-        var pendingResponse = CallAsync(_frontEndAddresses[0], request);
+        var pendingResponse = CallServerAsync(_frontEndAddresses[0], request);
         await Eventually.TrueAsync("it is answered", () =>
         {
             _timeProvider.Advance(TimeSpan.FromSeconds(1)); // A wrong secret has to wait.
@@ -146,10 +149,10 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     [Fact]
     public async Task Wrong_secret_delays_only_its_own_request()
     {
-        var guess = CallAsync(_frontEndAddresses[0], "signIn/guess");
+        var guess = CallServerAsync(_frontEndAddresses[0], "signIn/guess");
         Assert.Equal(
             "success",
-            (string)(await CallAsync(_frontEndAddresses[0], $"signIn/{ScoreUpdateSecret}"))["response"]!
+            (string)(await CallServerAsync(_frontEndAddresses[0], $"signIn/{ScoreUpdateSecret}"))["response"]!
         );
         Assert.False(guess.IsCompleted);
         await Eventually.TrueAsync("the guess is answered", () =>
@@ -164,16 +167,19 @@ public sealed class TierEndpointsTests : IAsyncLifetime
     {
         Assert.Equal(
             _frontEndAddresses.Order(),
-            new[] { await GetAssignedFrontEndAsync(), await GetAssignedFrontEndAsync() }.Order()
+            new[] { await RequestFrontEndAssignmentAsync(), await RequestFrontEndAssignmentAsync() }.Order()
         );
         Assert.Equal(
             "success",
-            (string)(await CallAsync(_dispatcherAddress, $"releaseServer/http://{_frontEndAddresses[1]}"))["response"]!
+            (string)
+                (await CallServerAsync(_dispatcherAddress, $"releaseServer/http://{_frontEndAddresses[1]}"))[
+                    "response"
+                ]!
         );
-        Assert.Equal(_frontEndAddresses[1], await GetAssignedFrontEndAsync());
+        Assert.Equal(_frontEndAddresses[1], await RequestFrontEndAssignmentAsync());
     }
 
-    private static string AllocateAddress() => $"127.0.0.1:{FreePorts.AllocateTcp()}";
+    private static string AllocateAddress() => $"127.0.0.1:{TestPortAllocator.AllocateTcp()}";
 
     private ScoreService CreateScoreService(IScoreStore store) => new(store, ScoreUpdateSecret, _timeProvider);
 
@@ -193,20 +199,20 @@ public sealed class TierEndpointsTests : IAsyncLifetime
         return new ServerRegistry(servers, self);
     }
 
-    private async Task<string> GetAssignedFrontEndAsync() =>
-        (string)(await CallAsync(_dispatcherAddress, "getServer"))["server"]!;
+    private async Task<string> RequestFrontEndAssignmentAsync() =>
+        (string)(await CallServerAsync(_dispatcherAddress, "getServer"))["server"]!;
 
-    private async Task<JsonObject> CallAsync(string server, string request) =>
+    private async Task<JsonObject> CallServerAsync(string server, string request) =>
         JsonNode
             .Parse(
-                await _http.GetStringAsync(
+                await _httpClient.GetStringAsync(
                     new Uri($"http://{server}/{request.TrimStart('/')}"),
                     TestContext.Current.CancellationToken
                 )
             )!
             .AsObject();
 
-    private async Task<string> StartServerAsync(string address, Dictionary<(string, int), RpcHandler> methods)
+    private async Task<string> StartRpcServerAsync(string address, Dictionary<(string, int), RpcHandler> methods)
     {
         var host = new KestrelHost();
         _disposables.Add(host);

@@ -14,52 +14,52 @@ public sealed class TotallyOrderedMulticastTests
             CreateMember(1, groupSize: 3),
             CreateMember(2, groupSize: 3)
         );
-        var message = first.Multicast("a");
+        var message = first.StampAndEnqueueOwnMessage("a");
 
         first.ReceiveAck(second.ReceiveMessage(message));
-        Assert.Empty(DeliverAll(first));
+        Assert.Empty(DrainDeliverableMessages(first));
 
         first.ReceiveAck(third.ReceiveMessage(message));
-        Assert.Equal(["a"], DeliverAll(first));
+        Assert.Equal(["a"], DrainDeliverableMessages(first));
     }
 
     [Fact]
     public void Concurrent_messages_are_delivered_in_the_order_of_their_senders()
     {
         var (first, second) = (CreateMember(0, groupSize: 2), CreateMember(1, groupSize: 2));
-        var fromSecond = second.Multicast("b");
-        var fromFirst = first.Multicast("a");
+        var fromSecond = second.StampAndEnqueueOwnMessage("b");
+        var fromFirst = first.StampAndEnqueueOwnMessage("a");
 
         var ackOfFirst = first.ReceiveMessage(fromSecond);
-        Assert.Empty(DeliverAll(first));
+        Assert.Empty(DrainDeliverableMessages(first));
         first.ReceiveAck(second.ReceiveMessage(fromFirst));
         second.ReceiveAck(ackOfFirst);
 
-        Assert.Equal(["a", "b"], DeliverAll(first));
-        Assert.Equal(["a", "b"], DeliverAll(second));
+        Assert.Equal(["a", "b"], DrainDeliverableMessages(first));
+        Assert.Equal(["a", "b"], DrainDeliverableMessages(second));
     }
 
     [Fact]
     public void A_duplicate_is_acknowledged_but_not_delivered_again()
     {
-        var message = CreateMember(0, groupSize: 2).Multicast("a");
+        var message = CreateMember(0, groupSize: 2).StampAndEnqueueOwnMessage("a");
         var receiver = CreateMember(1, groupSize: 2);
         receiver.ReceiveMessage(message);
-        Assert.Equal(["a"], DeliverAll(receiver));
+        Assert.Equal(["a"], DrainDeliverableMessages(receiver));
 
         Assert.Equal(message.Timestamp, receiver.ReceiveMessage(message).MessageTimestamp);
-        Assert.Empty(DeliverAll(receiver));
+        Assert.Empty(DrainDeliverableMessages(receiver));
     }
 
     [Fact]
     public void A_removed_member_no_longer_blocks_delivery()
     {
         var member = CreateMember(0, groupSize: 2);
-        member.Multicast("a");
-        Assert.Empty(DeliverAll(member));
+        member.StampAndEnqueueOwnMessage("a");
+        Assert.Empty(DrainDeliverableMessages(member));
 
         member.RemoveMember(1);
-        Assert.Equal(["a"], DeliverAll(member));
+        Assert.Equal(["a"], DrainDeliverableMessages(member));
     }
 
     [Fact]
@@ -67,7 +67,10 @@ public sealed class TotallyOrderedMulticastTests
     {
         foreach (var seed in TestSeed.GetSeeds(0, TestRun.ChooseRoundCountByTier(defaultTier: 200, higherTiers: 3000)))
         {
-            Assert.True(new SimulatedNetwork(seed, reorders: false).RunAndCheckTotalOrder(), $"Seed {seed} failed.");
+            Assert.True(
+                new MulticastGroupSimulation(seed, reorders: false).RunAndCheckTotalOrder(),
+                $"Seed {seed} failed."
+            );
         }
     }
 
@@ -75,7 +78,9 @@ public sealed class TotallyOrderedMulticastTests
     public void Channels_that_reorder_break_the_algorithm()
     {
         var seeds = Enumerable.Range(0, 20);
-        Assert.Contains(seeds, seed => !new SimulatedNetwork((ulong)seed, reorders: true).RunAndCheckTotalOrder());
+        Assert.Contains(seeds, seed =>
+            !new MulticastGroupSimulation((ulong)seed, reorders: true).RunAndCheckTotalOrder()
+        );
     }
 
     private static TotallyOrderedMulticast<string> CreateMember(
@@ -84,7 +89,7 @@ public sealed class TotallyOrderedMulticastTests
         MulticastState<string>? state = null
     ) => new(Enumerable.Range(0, groupSize), self, state);
 
-    private static List<string> DeliverAll(TotallyOrderedMulticast<string> member)
+    private static List<string> DrainDeliverableMessages(TotallyOrderedMulticast<string> member)
     {
         var payloads = new List<string>();
         while (member.TryDeliver(out var message))
@@ -95,7 +100,7 @@ public sealed class TotallyOrderedMulticastTests
         return payloads;
     }
 
-    private sealed class SimulatedNetwork(ulong seed, bool reorders)
+    private sealed class MulticastGroupSimulation(ulong seed, bool reorders)
     {
         private const int GroupSize = 3;
 
@@ -104,9 +109,9 @@ public sealed class TotallyOrderedMulticastTests
         [
             .. MemberIds.Select(n => CreateMember(n, GroupSize)),
         ];
-        private readonly List<List<string>> _deliveredByMember = [.. MemberIds.Select(_ => new List<string>())];
-        private readonly Dictionary<(int From, int To), List<object>> _channels = MemberIds
-            .SelectMany(from => GetOtherMembers(from).Select(to => (from, to)))
+        private readonly List<List<string>> _deliveredPayloadsByMember = [.. MemberIds.Select(_ => new List<string>())];
+        private readonly Dictionary<(int From, int To), List<object>> _packetQueuesByLink = MemberIds
+            .SelectMany(from => GetOtherMemberIds(from).Select(to => (from, to)))
             .ToDictionary(pair => pair, _ => new List<object>());
 
         private static IEnumerable<int> MemberIds => Enumerable.Range(0, GroupSize);
@@ -117,55 +122,55 @@ public sealed class TotallyOrderedMulticastTests
             for (var step = 0; step < 200; step++)
             {
                 var member = _random.Next(GroupSize);
-                var other = GetOtherMembers(member).ElementAt(_random.Next(GroupSize - 1));
+                var other = GetOtherMemberIds(member).ElementAt(_random.Next(GroupSize - 1));
                 switch (_random.Next(20))
                 {
                     case < 3:
-                        sent.Add(_members[member].Multicast($"message {step}"));
+                        sent.Add(_members[member].StampAndEnqueueOwnMessage($"message {step}"));
                         SendToOthers(member, sent[^1]);
                         break;
                     case 3:
                         _members[member] = CreateMember(member, GroupSize, _members[member].GetState());
-                        Reconnect(member, other);
+                        ResetChannelAndRetransmit(member, other);
                         break;
                     default:
-                        Transmit(member, other);
+                        DeliverOnePacket(member, other);
                         break;
                 }
             }
 
-            while (_channels.Values.Any(channel => channel.Count > 0))
+            while (_packetQueuesByLink.Values.Any(channel => channel.Count > 0))
             {
-                foreach (var (from, to) in _channels.Keys)
+                foreach (var (from, to) in _packetQueuesByLink.Keys)
                 {
-                    Transmit(from, to);
+                    DeliverOnePacket(from, to);
                 }
             }
 
             var expected = sent.OrderBy(message => message.Timestamp).Select(message => message.Payload).ToList();
-            return _deliveredByMember.TrueForAll(expected.SequenceEqual);
+            return _deliveredPayloadsByMember.TrueForAll(expected.SequenceEqual);
         }
 
-        private static IEnumerable<int> GetOtherMembers(int self) => MemberIds.Where(member => member != self);
+        private static IEnumerable<int> GetOtherMemberIds(int self) => MemberIds.Where(member => member != self);
 
         private void SendToOthers(int from, object packet)
         {
-            foreach (var to in GetOtherMembers(from))
+            foreach (var to in GetOtherMemberIds(from))
             {
-                _channels[(from, to)].Add(packet);
+                _packetQueuesByLink[(from, to)].Add(packet);
             }
         }
 
-        private void Reconnect(int from, int to)
+        private void ResetChannelAndRetransmit(int from, int to)
         {
             var (messages, acks) = _members[from].GetRetransmissions();
-            _channels[(from, to)].Clear();
-            _channels[(from, to)].AddRange([.. messages, .. acks]);
+            _packetQueuesByLink[(from, to)].Clear();
+            _packetQueuesByLink[(from, to)].AddRange([.. messages, .. acks]);
         }
 
-        private void Transmit(int from, int to)
+        private void DeliverOnePacket(int from, int to)
         {
-            var channel = _channels[(from, to)];
+            var channel = _packetQueuesByLink[(from, to)];
             if (channel.Count == 0)
             {
                 return;
@@ -183,7 +188,7 @@ public sealed class TotallyOrderedMulticastTests
                 _members[to].ReceiveAck((MulticastAck)packet);
             }
 
-            _deliveredByMember[to].AddRange(DeliverAll(_members[to]));
+            _deliveredPayloadsByMember[to].AddRange(DrainDeliverableMessages(_members[to]));
         }
     }
 }

@@ -11,7 +11,7 @@ public sealed class LinePrinterTests
     {
         MaxQueuedLines = QueueCapacity,
         FormatDropNotice = droppedCount => string.Create(CultureInfo.InvariantCulture, $"lost {droppedCount}"),
-        CloseTimeout = TimeSpan.FromMinutes(2),
+        FlushOnDisposeTimeout = TimeSpan.FromMinutes(2),
     };
 
     [Fact]
@@ -45,9 +45,9 @@ public sealed class LinePrinterTests
     public async Task Blocked_output_delays_disposal_only_until_the_close_timeout()
     {
         using var writer = new BlockingWriter();
-        await using (var printer = new LinePrinter(writer, Options with { CloseTimeout = TimeSpan.Zero }))
+        await using (var printer = new LinePrinter(writer, Options with { FlushOnDisposeTimeout = TimeSpan.Zero }))
         {
-            printer.Print("0");
+            printer.EnqueueLine("0");
         }
 
         writer.Unblock();
@@ -61,11 +61,11 @@ public sealed class LinePrinterTests
         using var writer = new BlockingWriter();
         await using (var printer = new LinePrinter(writer, options))
         {
-            printer.Print(FormatLine(0));
-            await writer.FirstWriteStarted;
+            printer.EnqueueLine(FormatLine(0));
+            await writer.FirstWriteStartedTask;
             for (var number = 1; number < count; number++)
             {
-                printer.Print(FormatLine(number));
+                printer.EnqueueLine(FormatLine(number));
             }
 
             writer.Unblock();
@@ -77,19 +77,19 @@ public sealed class LinePrinterTests
     /// <summary>Takes no line before it is released.</summary>
     private sealed class BlockingWriter : StringWriter
     {
-        private readonly TaskCompletionSource _firstWriteStarted = new(
+        private readonly TaskCompletionSource _firstWriteStartedSignal = new(
             TaskCreationOptions.RunContinuationsAsynchronously
         );
-        private readonly TaskCompletionSource _unblocked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _unblockSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public Task FirstWriteStarted => _firstWriteStarted.Task;
+        public Task FirstWriteStartedTask => _firstWriteStartedSignal.Task;
 
-        public void Unblock() => _unblocked.TrySetResult();
+        public void Unblock() => _unblockSignal.TrySetResult();
 
         public override void WriteLine(string? value)
         {
-            _firstWriteStarted.TrySetResult();
-            _unblocked.Task.GetAwaiter().GetResult(); // A writer has no other way to be slow.
+            _firstWriteStartedSignal.TrySetResult();
+            _unblockSignal.Task.GetAwaiter().GetResult(); // A writer has no other way to be slow.
             base.WriteLine(value);
         }
     }

@@ -4,19 +4,19 @@ namespace Ordo.TestSupport;
 public static class GrpcJs
 {
     /// <summary>The directory that holds the packages of Node/package.json.</summary>
-    public static string ModulesDirectory { get; } =
+    public static string NodeModulesDirectory { get; } =
         Path.Combine(Repository.Root, "artifacts", "grpc-js", "node_modules");
 
     /// <summary>Starts a script from the output directory of the tests.</summary>
-    public static TestProcess StartScript(string script, params IReadOnlyList<string> arguments)
+    public static TestChildProcess StartScript(string script, params IReadOnlyList<string> arguments)
     {
         Prerequisite.RequirePrograms("node");
         Prerequisite.Require(
-            Directory.Exists(Path.Combine(ModulesDirectory, "@grpc/grpc-js")),
+            Directory.Exists(Path.Combine(NodeModulesDirectory, "@grpc/grpc-js")),
             "the npm package @grpc/grpc-js"
         );
-        var environment = new Dictionary<string, string> { ["NODE_PATH"] = ModulesDirectory };
-        return TestProcess.Start(
+        var environment = new Dictionary<string, string> { ["NODE_PATH"] = NodeModulesDirectory };
+        return TestChildProcess.Start(
             AppContext.BaseDirectory,
             "node",
             [Path.Combine(AppContext.BaseDirectory, script), .. arguments],

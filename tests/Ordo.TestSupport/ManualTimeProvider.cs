@@ -9,13 +9,13 @@ public sealed class ManualTimeProvider : FakeTimeProvider
     private readonly Channel<ManualTimer> _createdTimers = Channel.CreateUnbounded<ManualTimer>();
 
     /// <summary>The next timer that was started, as soon as there is one.</summary>
-    public ValueTask<ManualTimer> WaitForNextTimerAsync() =>
+    public ValueTask<ManualTimer> WaitForNextCreatedTimerAsync() =>
         _createdTimers.Reader.ReadAsync(TestContext.Current.CancellationToken);
 
     /// <summary>Lets the time of the next timer go by, as soon as there is one, and tells how much it was.</summary>
-    public async Task<TimeSpan> FireNextTimerAsync()
+    public async Task<TimeSpan> AdvanceToAndFireNextTimerAsync()
     {
-        var timer = await WaitForNextTimerAsync();
+        var timer = await WaitForNextCreatedTimerAsync();
         Advance(timer.DueTime);
         timer.Fire();
         return timer.DueTime;

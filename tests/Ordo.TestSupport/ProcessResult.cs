@@ -6,7 +6,7 @@ public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLin
     /// <summary>
     /// Fails unless it ended with this code, no output, and exactly one line on standard error with these words.
     /// </summary>
-    public void AssertSingleError(int exitCode, params IReadOnlyList<string> fragments)
+    public void AssertFailedWithOneErrorLine(int exitCode, params IReadOnlyList<string> fragments)
     {
         Assert.Equal(exitCode, ExitCode);
         Assert.Empty(OutputLines);

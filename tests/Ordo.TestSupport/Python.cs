@@ -19,7 +19,7 @@ public static class Python
     /// The modules that it imports from outside the standard library, for example <c>zmq</c>.
     /// </param>
     /// <param name="arguments">Its command-line arguments.</param>
-    public static TestProcess StartScript(
+    public static TestChildProcess StartScript(
         string script,
         IReadOnlyList<string> packages,
         params IReadOnlyList<string> arguments
@@ -31,7 +31,7 @@ public static class Python
             Prerequisite.Require(CanImportCache.GetOrAdd(package, CanImport), $"the Python module {package}");
         }
 
-        return TestProcess.Start(
+        return TestChildProcess.Start(
             AppContext.BaseDirectory,
             InterpreterPath,
             ["-u", Path.Combine(AppContext.BaseDirectory, script), .. arguments]

@@ -11,7 +11,7 @@ public static class Repository
         Path.GetFileName(Path.TrimEndingDirectorySeparator(AppContext.BaseDirectory));
 
     /// <summary>The executable <c>ordo</c>: <c>ORDO_EXE</c>, or the one that was built with these tests.</summary>
-    public static string OrdoExecutable =>
+    public static string OrdoExecutablePath =>
         Environment.GetEnvironmentVariable("ORDO_EXE") is { Length: > 0 } overridePath
             ? Path.GetFullPath(overridePath)
             : GetExecutablePath("Ordo.Cli", "ordo");

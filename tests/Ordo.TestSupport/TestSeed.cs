@@ -16,7 +16,7 @@ public static class TestSeed
     /// </summary>
     private const int FixedSeed = 1_000_000;
 
-    private static readonly ConcurrentDictionary<string, bool> TestsThatUsedSeed = new();
+    private static readonly ConcurrentDictionary<string, bool> IdsOfTestsThatUsedSeed = new();
 
     internal static int Value { get; } = ChooseSeed();
 
@@ -25,7 +25,7 @@ public static class TestSeed
     {
         if (TestContext.Current.Test is { } test)
         {
-            TestsThatUsedSeed[test.UniqueID] = true;
+            IdsOfTestsThatUsedSeed[test.UniqueID] = true;
         }
 
         return Value;
@@ -48,7 +48,7 @@ public static class TestSeed
         property.Check(Config.QuickThrowOnFailure.WithQuietOnSuccess(true).WithReplay((ulong)Get(), Gamma));
     }
 
-    internal static bool WasUsedByTest(string testId) => TestsThatUsedSeed.ContainsKey(testId);
+    internal static bool WasUsedByTest(string testId) => IdsOfTestsThatUsedSeed.ContainsKey(testId);
 
     private static int ChooseSeed()
     {

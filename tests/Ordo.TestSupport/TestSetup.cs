@@ -17,7 +17,7 @@ public static class TestSetup
     /// Runs <paramref name="start"/>, and runs it again if it throws a <see cref="TestSetupException"/>.
     /// </summary>
     /// <param name="start">Chooses new ports and starts something. It must clean up after itself when it fails.</param>
-    public static async Task<T> RetryAsync<T>(Func<Task<T>> start)
+    public static async Task<T> RetryOnSetupFailureAsync<T>(Func<Task<T>> start)
     {
         for (var attempt = 1; ; attempt++)
         {

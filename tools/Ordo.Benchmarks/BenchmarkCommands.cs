@@ -23,11 +23,11 @@ internal static class BenchmarkCommands
             "Measures a member inside this process, as AddOrdoMember() hosts one: one id for each call, and no socket.",
             $"{CommandLinePrefix} embedded --callers 1,64"
         );
-        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 1, async (_, options, json, stop) =>
+        return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 1, async (_, options, json, stop) =>
         {
             using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
             await using var workload = await EmbeddedMemberWorkload.StartAsync(directory.Path, stop);
-            await BenchmarkComparison.RunAsync(
+            await BenchmarkComparison.MeasureAndPrintAsync(
                 options,
                 [new BenchmarkSeries("embedded", workload, idsPerRequest: 1)],
                 json,
@@ -55,35 +55,39 @@ internal static class BenchmarkCommands
             members,
             useEtcdBackend,
         };
-        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 3, async (parsed, options, json, stop) =>
-        {
-            EtcdCluster.EnsureInstalled();
-            var size = (int)(parsed.GetValue(members) ?? 3);
-            using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
-            await using var etcd = await EtcdCluster.StartAsync(
-                directory.Path,
-                parsed.GetValue(useEtcdBackend) ? 3 : size
-            );
-            using var etcdWorkload = new EtcdWorkload(etcd);
-            await etcdWorkload.FindLeaderIndexAsync(stop);
-            var servers = string.Join(',', etcd.Members.Select(server => $"{server.Address}:{server.ApiPort}"));
-            await using var cluster = await TemporaryCluster.StartAsync(
-                Path.Combine(directory.Path, "ordo"),
-                size,
-                stop,
-                parsed.GetValue(useEtcdBackend) ? servers : null
-            );
-            await using var workload = new OrdoWorkload(BenchMember.FromCluster(cluster), idsPerRequest: 1);
-            await BenchmarkComparison.RunAsync(
-                options,
-                [
-                    new BenchmarkSeries("ordo", workload, idsPerRequest: 1),
-                    new BenchmarkSeries("etcd", etcdWorkload, idsPerRequest: 1),
-                ],
-                json,
-                stop
-            );
-        });
+        return BenchCommand.AddBenchmarkOptionsAndAction(
+            command,
+            defaultRounds: 3,
+            async (parsed, options, json, stop) =>
+            {
+                EtcdCluster.ThrowIfNotInstalled();
+                var size = (int)(parsed.GetValue(members) ?? 3);
+                using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
+                await using var etcd = await EtcdCluster.StartAsync(
+                    directory.Path,
+                    parsed.GetValue(useEtcdBackend) ? 3 : size
+                );
+                using var etcdWorkload = new EtcdPutWorkload(etcd);
+                await etcdWorkload.FindLeaderIndexAsync(stop);
+                var servers = string.Join(',', etcd.Members.Select(server => $"{server.Address}:{server.ApiPort}"));
+                await using var cluster = await TemporaryCluster.StartAsync(
+                    Path.Combine(directory.Path, "ordo"),
+                    size,
+                    stop,
+                    parsed.GetValue(useEtcdBackend) ? servers : null
+                );
+                await using var workload = new OrdoWorkload(BenchMember.FromCluster(cluster), idsPerRequest: 1);
+                await BenchmarkComparison.MeasureAndPrintAsync(
+                    options,
+                    [
+                        new BenchmarkSeries("ordo", workload, idsPerRequest: 1),
+                        new BenchmarkSeries("etcd", etcdWorkload, idsPerRequest: 1),
+                    ],
+                    json,
+                    stop
+                );
+            }
+        );
     }
 
     /// <summary>Messages beside ids, Redis Streams and etcd.</summary>
@@ -94,18 +98,18 @@ internal static class BenchmarkCommands
             "Measures messages of 100 bytes, one for each request, in turns with ids, with XADD on one Redis that flushes each write, and with puts to etcd that somebody watches.",
             $"{CommandLinePrefix} topics --callers 64,256 --seconds 3"
         );
-        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 3, async (_, options, json, stop) =>
+        return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 3, async (_, options, json, stop) =>
         {
-            EtcdCluster.EnsureInstalled();
+            EtcdCluster.ThrowIfNotInstalled();
             using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
             await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), 3, stop);
             var members = BenchMember.FromCluster(cluster);
             await using var ids = new OrdoWorkload(members, idsPerRequest: 1);
             await using var messages = new PublishWorkload(ids, members);
-            await using var redis = await RedisWorkload.StartAsync(Path.Combine(directory.Path, "redis"));
+            await using var redis = await RedisStreamWorkload.StartAsync(Path.Combine(directory.Path, "redis"));
             await using var etcd = await EtcdCluster.StartAsync(directory.Path, 3);
-            using var puts = new EtcdWorkload(etcd) { HasWatcher = true };
-            await BenchmarkComparison.RunAsync(
+            using var puts = new EtcdPutWorkload(etcd) { WatchesWrittenKeys = true };
+            await BenchmarkComparison.MeasureAndPrintAsync(
                 options,
                 [
                     new BenchmarkSeries("messages", messages, idsPerRequest: 1),
@@ -127,14 +131,14 @@ internal static class BenchmarkCommands
             "Measures numbers with a text and a line in a register, in turns with ids.",
             $"{CommandLinePrefix} numbers --callers 64 --rounds 15"
         );
-        return BenchCommand.ConfigureBenchmark(command, defaultRounds: 3, async (_, options, json, stop) =>
+        return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 3, async (_, options, json, stop) =>
         {
             using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
             await using var cluster = await TemporaryCluster.StartAsync(Path.Combine(directory.Path, "ordo"), 3, stop);
             var members = BenchMember.FromCluster(cluster);
             await using var ids = new OrdoWorkload(members, idsPerRequest: 1);
             await using var numbers = new RegisterNumberWorkload(ids, members);
-            await BenchmarkComparison.RunAsync(
+            await BenchmarkComparison.MeasureAndPrintAsync(
                 options,
                 [
                     new BenchmarkSeries("ids", ids, idsPerRequest: 1),
@@ -178,7 +182,7 @@ internal static class BenchmarkCommands
             data,
         };
         command.SetAction(parsed =>
-            BenchCommand.RunCancelableAsync(async stop =>
+            BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
             {
                 using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
                 await using var cluster = await TemporaryCluster.StartAsync(directory.Path, 3, stop);
@@ -218,7 +222,7 @@ internal static class BenchmarkCommands
             json,
         };
         command.SetAction(parsed =>
-            BenchCommand.RunCancelableAsync(async stop =>
+            BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
             {
                 var result = await RestartBench.RunAsync(
                     (int)(parsed.GetValue(ids) ?? 1_000_000),
@@ -226,7 +230,9 @@ internal static class BenchmarkCommands
                     parsed.GetValue(data),
                     stop
                 );
-                Action<RestartResult> write = parsed.GetValue(json) ? RestartBench.WriteJson : RestartBench.WriteText;
+                Action<RestartBenchResult> write = parsed.GetValue(json)
+                    ? RestartBench.WriteJson
+                    : RestartBench.WriteText;
                 write(result);
             })
         );
@@ -255,7 +261,7 @@ internal static class BenchmarkCommands
             data,
         };
         command.SetAction(parsed =>
-            BenchCommand.RunCancelableAsync(async stop =>
+            BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
             {
                 using var directory = TemporaryDirectory.Create(parsed.GetValue(data), requireDisk: true);
                 await MembershipChangeBench.RunAsync(

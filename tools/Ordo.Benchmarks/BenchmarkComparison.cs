@@ -10,7 +10,7 @@ internal static class BenchmarkComparison
     /// <summary>Measures and prints.</summary>
     /// <exception cref="CommandException">Something does not answer, or an id was lost or doubled.</exception>
     /// <exception cref="OperationCanceledException">It was stopped.</exception>
-    public static async Task RunAsync(
+    public static async Task MeasureAndPrintAsync(
         BenchOptions options,
         IReadOnlyList<BenchmarkSeries> allSeries,
         bool json,
@@ -32,7 +32,7 @@ internal static class BenchmarkComparison
         foreach (var series in allSeries)
         {
             Console.Out.WriteLine($"{series.Name}:");
-            NextIdBenchmarkReport.WriteRuns(series);
+            NextIdBenchmarkReport.WriteResultsTable(series);
         }
 
         if (allSeries.Count > 1)
@@ -42,10 +42,10 @@ internal static class BenchmarkComparison
                 "callers",
                 .. others.SelectMany(other => new[] { $"{allSeries[0].Name} / {other.Name}", "round by round" }),
             ]);
-            for (var row = 0; row < allSeries[0].BestResults.Count; row++)
+            for (var row = 0; row < allSeries[0].FastestResultPerPlan.Count; row++)
             {
                 table.AddRow([
-                    NextIdBenchmarkReport.FormatCallerCount(allSeries[0].BestResults[row].Plan),
+                    NextIdBenchmarkReport.FormatCallerCountAndTarget(allSeries[0].FastestResultPerPlan[row].Plan),
                     .. others.SelectMany(other =>
                         new[]
                         {
@@ -59,11 +59,11 @@ internal static class BenchmarkComparison
                 ]);
             }
 
-            table.Write();
+            table.WriteToConsole();
             Console.Out.WriteLine("The fastest round of each; round by round: the median, and the quartiles.");
         }
 
-        NextIdBenchmarkReport.WriteVerificationSummary(allSeries[0]);
+        NextIdBenchmarkReport.WriteIdCheckSummary(allSeries[0]);
     }
 
     private static void WriteJson(IReadOnlyList<BenchmarkSeries> allSeries) =>
@@ -74,7 +74,7 @@ internal static class BenchmarkComparison
                     results = allSeries.ToDictionary(
                         series => series.Name,
                         series =>
-                            series.BestResults.Select(run =>
+                            series.FastestResultPerPlan.Select(run =>
                                 NextIdBenchmarkReport.ToJsonObject(run, series.IdsPerRequest)
                             )
                     ),
@@ -103,7 +103,7 @@ internal static class BenchmarkComparison
 
     /// <summary>How many times as fast as another load one is, for each plan.</summary>
     private static IEnumerable<double> ComputeThroughputRatios(BenchmarkSeries series, BenchmarkSeries baseline) =>
-        series.BestResults.Zip(baseline.BestResults, (result, baselineResult) =>
+        series.FastestResultPerPlan.Zip(baseline.FastestResultPerPlan, (result, baselineResult) =>
             Math.Round(result.RequestsPerSecond / baselineResult.RequestsPerSecond, 3)
         );
 }

@@ -53,13 +53,13 @@ internal sealed class EmbeddedMemberWorkload : IBenchmarkWorkload, IAsyncDisposa
     public Task<int> FindLeaderIndexAsync(CancellationToken stop) => Task.FromResult(0);
 
     /// <inheritdoc/>
-    public void BeginRun() => _sequence = _client.GetSequence($"bench-{++_runCount}");
+    public void RestartIdNumberingForNewRun() => _sequence = _client.GetSequence($"bench-{++_runCount}");
 
     /// <inheritdoc/>
     public ValueTask<long> RequestIdsAsync(int member) => _sequence.NextAsync();
 
     /// <inheritdoc/>
-    public MemberResourceUsage GetResourceUsage() => default;
+    public MemberResourceUsage GetTotalMemberResourceUsage() => default;
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

@@ -15,7 +15,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
     private const int PortsPerServer = 3;
     private const string NewLeaderLinePrefix = "FOLLOWER: New leader is ";
 
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LeaderReportTimeout = TimeSpan.FromSeconds(30);
 
     private readonly ChildProcess?[] _serverProcesses = new ChildProcess?[ServerCount];
 
@@ -43,12 +43,14 @@ internal sealed class FileServerFailoverBench(int firstPort)
             rounds,
         };
         command.SetAction(parsed =>
-            BenchCommand.RunCancelableAsync(async stop =>
+            BenchCommand.RunUntilDoneOrInterruptedAsync(async stop =>
             {
                 using var directory = TemporaryDirectory.Create(parent: null, requireDisk: true);
                 Environment.CurrentDirectory = directory.Path; // The servers write their history files here.
-                var bench = new FileServerFailoverBench(LocalPorts.FindFreePortRange(ServerCount * PortsPerServer));
-                var times = await bench.RunAsync((int)(parsed.GetValue(rounds) ?? 10), stop);
+                var bench = new FileServerFailoverBench(
+                    LocalPorts.FindFreePortRangeStart(ServerCount * PortsPerServer)
+                );
+                var times = await bench.MeasureFailoverTimesAsync((int)(parsed.GetValue(rounds) ?? 10), stop);
                 times.Sort();
                 Console.Out.WriteLine(
                     $"{times.Count} failovers: median {times[times.Count / 2]:F0} ms, maximum {times[^1]:F0} ms. No change was lost or doubled."
@@ -59,7 +61,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
     }
 
     /// <summary>Returns the milliseconds from each kill to the response to the next command.</summary>
-    private async Task<List<double>> RunAsync(int rounds, CancellationToken stop)
+    private async Task<List<double>> MeasureFailoverTimesAsync(int rounds, CancellationToken stop)
     {
         var all = Enumerable.Range(0, ServerCount).ToList();
         var config = all.Select(server =>
@@ -69,8 +71,8 @@ internal sealed class FileServerFailoverBench(int firstPort)
         try
         {
             all.ForEach(StartServer);
-            var leader = (await Task.WhenAll(all.Select(server => WaitForLeaderAsync(server, stop))))[0];
-            await SendAndVerifyAsync(leader, "create log", "CREATED", stop);
+            var leader = (await Task.WhenAll(all.Select(server => WaitForReportedLeaderIdAsync(server, stop))))[0];
+            await SendCommandAndVerifyReplyAsync(leader, "create log", "CREATED", stop);
             var contents = new StringBuilder();
             List<double> times = [];
             for (var round = 0; round < rounds; round++)
@@ -78,14 +80,14 @@ internal sealed class FileServerFailoverBench(int firstPort)
                 var survivor = (leader + 1 + (round % 2)) % ServerCount;
                 var killedAt = Stopwatch.GetTimestamp();
                 await _serverProcesses[leader]!.KillAsync();
-                await SendAndVerifyAsync(survivor, $"append log {round}", "WROTE", stop);
+                await SendCommandAndVerifyReplyAsync(survivor, $"append log {round}", "WROTE", stop);
                 times.Add(Stopwatch.GetElapsedTime(killedAt).TotalMilliseconds);
 
                 var killed = leader;
                 StartServer(killed);
-                leader = await WaitForLeaderAsync(killed, stop);
+                leader = await WaitForReportedLeaderIdAsync(killed, stop);
                 contents.Append($"{round}\n");
-                await SendAndVerifyAsync(killed, "read log", $"'log':\n{contents}", stop);
+                await SendCommandAndVerifyReplyAsync(killed, "read log", $"'log':\n{contents}", stop);
             }
 
             return times;
@@ -115,10 +117,15 @@ internal sealed class FileServerFailoverBench(int firstPort)
         });
     }
 
-    private Task<int> WaitForLeaderAsync(int server, CancellationToken stop) =>
-        _leaderReportChannels[server].Reader.ReadAsync(stop).AsTask().WaitAsync(StartTimeout, stop);
+    private Task<int> WaitForReportedLeaderIdAsync(int server, CancellationToken stop) =>
+        _leaderReportChannels[server].Reader.ReadAsync(stop).AsTask().WaitAsync(LeaderReportTimeout, stop);
 
-    private async Task SendAndVerifyAsync(int server, string command, string expected, CancellationToken stop)
+    private async Task SendCommandAndVerifyReplyAsync(
+        int server,
+        string command,
+        string expected,
+        CancellationToken stop
+    )
     {
         using var client = new TcpClient();
         await client.ConnectAsync("127.0.0.1", GetPort(server, 2), stop);

@@ -19,19 +19,19 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     private static readonly TimeSpan SteadyStateDuration = TimeSpan.FromSeconds(5);
 
     private readonly TemporaryCluster _cluster;
-    private readonly ApiServer[] _apiAddresses;
-    private readonly ApiClient _apiClient;
-    private readonly OrdoClient[] _clients;
+    private readonly ApiServerAddress[] _apiAddresses;
+    private readonly ApiClient _adminApiClient;
+    private readonly OrdoClient[] _loadClients;
     private readonly ConcurrentQueue<(long StartedAt, double LatencyMs, bool Failed)> _callRecords = new();
     private readonly TextTable _resultsTable = new("while", "seconds", "ids/s", "slowest ms", "failed", "MB/s");
-    private volatile bool _isStopping;
+    private volatile bool _shouldStopCallers;
 
     private MembershipChangeBench(TemporaryCluster cluster)
     {
         _cluster = cluster;
-        _apiAddresses = [.. cluster.Members.Select(member => new ApiServer(member.Address, member.ApiPort))];
-        _apiClient = new ApiClient(_apiAddresses);
-        _clients =
+        _apiAddresses = [.. cluster.Members.Select(member => new ApiServerAddress(member.Address, member.ApiPort))];
+        _adminApiClient = new ApiClient(_apiAddresses);
+        _loadClients =
         [
             .. Enumerable
                 .Range(0, 4)
@@ -55,7 +55,10 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
             Enumerable
                 .Range(0, callers)
                 .Select(caller =>
-                    Task.Run(() => bench.RunCallerAsync(bench._clients[caller % bench._clients.Length]), stop)
+                    Task.Run(
+                        () => bench.RequestIdsUntilStoppedAsync(bench._loadClients[caller % bench._loadClients.Length]),
+                        stop
+                    )
                 )
         );
         try
@@ -65,11 +68,11 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
             foreach (var member in cluster.Members)
             {
                 await bench.MeasurePhaseAsync($"member {member.Id} is killed", () =>
-                    bench.KillMemberAsync(member, stop)
+                    bench.KillMemberAndWaitToSettleAsync(member, stop)
                 );
                 await bench.MeasurePhaseAsync("the others go on", () => Task.Delay(SteadyStateDuration, stop));
                 await bench.MeasurePhaseAsync("it has lost its disk and joins anew", () =>
-                    bench.ReplaceMemberAsync(member, stop)
+                    bench.WipeAndRejoinMemberAsync(member, stop)
                 );
                 await bench.MeasurePhaseAsync(
                     "it catches up until it votes",
@@ -87,15 +90,15 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
         }
         finally
         {
-            bench._isStopping = true;
+            bench._shouldStopCallers = true;
             await callerTasks.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        bench._resultsTable.Write();
+        bench._resultsTable.WriteToConsole();
     }
 
     public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+        await Task.WhenAll(_loadClients.Select(client => client.DisposeAsync().AsTask()));
 
     private async Task FillTopicAsync(int mebibytes, CancellationToken stop)
     {
@@ -105,13 +108,13 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
             Enumerable.Range(0, 2 * mebibytes),
             new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = stop },
             async (_, cancellation) =>
-                await _clients[0].GetTopic("filling").PublishAsync(data, cancellationToken: cancellation)
+                await _loadClients[0].GetTopic("filling").PublishAsync(data, cancellationToken: cancellation)
         );
     }
 
-    private async Task RunCallerAsync(OrdoClient client)
+    private async Task RequestIdsUntilStoppedAsync(OrdoClient client)
     {
-        while (!_isStopping)
+        while (!_shouldStopCallers)
         {
             var startedAt = Stopwatch.GetTimestamp();
             var failed = false;
@@ -146,16 +149,18 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
         StandardError.WriteLine($"{phaseName}: {seconds:F1} s");
     }
 
-    private async Task KillMemberAsync(ClusterFileMember member, CancellationToken stop)
+    private async Task KillMemberAndWaitToSettleAsync(ClusterFileMember member, CancellationToken stop)
     {
         await _cluster.KillMemberAsync(member);
         await Task.Delay(SteadyStateDuration, stop); // Callers find the other members, which compile what they have not done before.
     }
 
-    private async Task ReplaceMemberAsync(ClusterFileMember member, CancellationToken stop)
+    private async Task WipeAndRejoinMemberAsync(ClusterFileMember member, CancellationToken stop)
     {
         Directory.Delete(_cluster.GetDataDirectory(member), recursive: true);
-        _apiClient.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = $$"""{"replace":{{member.Id}}}""" });
+        _adminApiClient.Send(
+            new ApiRequest("POST", "/v1/cluster/members") { Body = $$"""{"replace":{{member.Id}}}""" }
+        );
         _cluster.StartMember(member);
         while (FetchMemberRole(member) is "awaited")
         {
@@ -180,8 +185,8 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private string FetchMemberRole(ClusterFileMember member) =>
         ClusterCommand
-            .FetchStatus(_apiAddresses, TimeSpan.FromSeconds(5))
+            .FetchMostCompleteStatus(_apiAddresses, TimeSpan.FromSeconds(5))
             .GetArrayItems("members")
-            .First(row => row.GetDisplayText("id") == $"{member.Id}")
-            .GetDisplayText("role");
+            .First(row => row.GetPropertyDisplayText("id") == $"{member.Id}")
+            .GetPropertyDisplayText("role");
 }

@@ -12,7 +12,7 @@ return OrdoProgram.Run(
     ("files-failover", FileServerFailoverBench.CreateCommand),
     ("topics", BenchmarkCommands.CreatePublishBenchCommand),
     ("readers", BenchmarkCommands.CreateTopicReadersBenchCommand),
-    ("primary", PrimarySequencerBench.CreateCommand),
+    ("primary", PrimaryBackupBench.CreateCommand),
     ("numbers", BenchmarkCommands.CreateRegisterNumberBenchCommand),
     ("register-memory", BenchmarkCommands.CreateRegisterMemoryBenchCommand),
     ("tcp-ids", BenchmarkCommands.CreateTcpIdsBenchCommand)

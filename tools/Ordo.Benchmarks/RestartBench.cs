@@ -9,18 +9,23 @@ namespace Ordo.Benchmarks;
 
 /// <summary>What a member needs for what it has given.</summary>
 /// <param name="MemberId">Its number.</param>
-/// <param name="ResidentBytes">Its resident memory when all ids were given.</param>
-/// <param name="DiskBytes">What its directory then takes.</param>
+/// <param name="ResidentMemoryBytes">Its resident memory when all ids were given.</param>
+/// <param name="DataDirectoryBytes">What its directory then takes.</param>
 /// <param name="TimeToReadyMs">How long it took from its new start, after a kill, until it was ready.</param>
-internal sealed record MemberRestartResult(int MemberId, double ResidentBytes, long DiskBytes, double TimeToReadyMs);
+internal sealed record MemberRestartResult(
+    int MemberId,
+    double ResidentMemoryBytes,
+    long DataDirectoryBytes,
+    double TimeToReadyMs
+);
 
 /// <summary>What came of it all.</summary>
-/// <param name="IdCount">How many ids were given and checked.</param>
-/// <param name="LoadDurationSeconds">How long that took.</param>
+/// <param name="IssuedIdCount">How many ids were given and checked.</param>
+/// <param name="IdIssuingSeconds">How long that took.</param>
 /// <param name="MemberResults">The members.</param>
-internal sealed record RestartResult(
-    int IdCount,
-    double LoadDurationSeconds,
+internal sealed record RestartBenchResult(
+    int IssuedIdCount,
+    double IdIssuingSeconds,
     IReadOnlyList<MemberRestartResult> MemberResults
 );
 
@@ -38,7 +43,7 @@ internal static class RestartBench
     /// A member does not start, or an id was lost or doubled over all the restarts.
     /// </exception>
     /// <exception cref="OperationCanceledException">It was stopped.</exception>
-    public static async Task<RestartResult> RunAsync(
+    public static async Task<RestartBenchResult> RunAsync(
         int ids,
         int members,
         string? dataDirectory,
@@ -56,9 +61,9 @@ internal static class RestartBench
         var benchMembers = BenchMember.FromCluster(cluster);
         await using var workload = new OrdoWorkload(benchMembers, idsPerRequest: 1);
         await workload.FindLeaderIndexAsync(stop);
-        var recorder = new SampleRecorder(Math.Max(1, ids), CallersPerMember * members);
+        var recorder = new IdAndLatencyRecorder(Math.Max(1, ids), CallersPerMember * members);
         var startedAt = Stopwatch.GetTimestamp();
-        workload.BeginRun();
+        workload.RestartIdNumberingForNewRun();
         var parallelOptions = new ParallelOptions
         {
             MaxDegreeOfParallelism = CallersPerMember * members,
@@ -101,45 +106,45 @@ internal static class RestartBench
         recorder.Add(await workload.RequestIdsAsync(0), TimeSpan.Zero);
         return recorder.FindMissingOrDuplicateId(step: 1) is { } violation
             ? throw new CommandException($"An id was lost or doubled: {violation}.")
-            : new RestartResult(recorder.Count, seconds, memberResults);
+            : new RestartBenchResult(recorder.Count, seconds, memberResults);
     }
 
     /// <summary>For people.</summary>
-    public static void WriteText(RestartResult result)
+    public static void WriteText(RestartBenchResult result)
     {
         var table = new TextTable("member", "RSS MiB", "disk MiB", "ready ms");
         foreach (var member in result.MemberResults)
         {
             table.AddRow(
                 $"{member.MemberId}",
-                $"{member.ResidentBytes / BytesPerMebibyte:F0}",
-                $"{member.DiskBytes / BytesPerMebibyte:F0}",
+                $"{member.ResidentMemoryBytes / BytesPerMebibyte:F0}",
+                $"{member.DataDirectoryBytes / BytesPerMebibyte:F0}",
                 $"{member.TimeToReadyMs:F0}"
             );
         }
 
-        table.Write();
+        table.WriteToConsole();
         Console.Out.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{result.IdCount} ids, all but the last of them in {result.LoadDurationSeconds:F1} s; none was lost or doubled, the restarts included."
+                $"{result.IssuedIdCount} ids, all but the last of them in {result.IdIssuingSeconds:F1} s; none was lost or doubled, the restarts included."
             )
         );
     }
 
     /// <summary>For programs.</summary>
-    public static void WriteJson(RestartResult result) =>
+    public static void WriteJson(RestartBenchResult result) =>
         Console.Out.WriteLine(
             JsonSerializer.Serialize(
                 new
                 {
-                    ids = result.IdCount,
-                    seconds = Math.Round(result.LoadDurationSeconds, 3),
+                    ids = result.IssuedIdCount,
+                    seconds = Math.Round(result.IdIssuingSeconds, 3),
                     members = result.MemberResults.Select(member => new
                     {
                         id = member.MemberId,
-                        residentBytes = member.ResidentBytes,
-                        diskBytes = member.DiskBytes,
+                        residentBytes = member.ResidentMemoryBytes,
+                        diskBytes = member.DataDirectoryBytes,
                         readyMs = Math.Round(member.TimeToReadyMs, 1),
                     }),
                 }

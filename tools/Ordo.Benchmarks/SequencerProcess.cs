@@ -7,10 +7,13 @@ namespace Ordo.Benchmarks;
 /// <summary>A child process that runs <c>ordo classic sequencer</c> on free ports and in an empty directory.</summary>
 internal sealed class SequencerProcess : IAsyncDisposable
 {
-    private const string ReadyLine = "Sequencer is now accepting connections...";
+    private const string ReadyOutputLine = "Sequencer is now accepting connections...";
 
-    private readonly TemporaryDirectory _directory = TemporaryDirectory.Create(parent: null, requireDisk: true);
-    private readonly TaskCompletionSource<TimeSpan> _startupTimeSource = new(
+    private readonly TemporaryDirectory _temporaryDirectory = TemporaryDirectory.Create(
+        parent: null,
+        requireDisk: true
+    );
+    private readonly TaskCompletionSource<TimeSpan> _startupTimeCompletionSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly ChildProcess _process;
@@ -18,9 +21,9 @@ internal sealed class SequencerProcess : IAsyncDisposable
 
     public SequencerProcess(int servers, bool useSeparateProcesses)
     {
-        var port = LocalPorts.FindFreePortRange(servers + 1);
+        var port = LocalPorts.FindFreePortRangeStart(servers + 1);
         Address = new HostAndPort("127.0.0.1", port);
-        var config = Path.Combine(_directory.Path, "config.py");
+        var config = Path.Combine(_temporaryDirectory.Path, "config.py");
         File.WriteAllText(
             config,
             $"HOST = '127.0.0.1'\nsequencer_port = {port}\nstart_port = {port + 1}\nprocess_count = {servers}\n"
@@ -32,14 +35,14 @@ internal sealed class SequencerProcess : IAsyncDisposable
             "--config",
             config,
             "--data",
-            Path.Combine(_directory.Path, "data"),
+            Path.Combine(_temporaryDirectory.Path, "data"),
         ];
         var startedAt = Stopwatch.GetTimestamp();
         _process = ChildProcess.Start(useSeparateProcesses ? [.. arguments, "--processes"] : arguments, line =>
         {
-            if (line == ReadyLine)
+            if (line == ReadyOutputLine)
             {
-                _startupTimeSource.SetResult(Stopwatch.GetElapsedTime(startedAt));
+                _startupTimeCompletionSource.SetResult(Stopwatch.GetElapsedTime(startedAt));
             }
             else if (line.EndsWith("Clients no longer wait for it.", StringComparison.Ordinal))
             {
@@ -56,9 +59,9 @@ internal sealed class SequencerProcess : IAsyncDisposable
     /// <summary>Waits until the sequencer accepts connections, and returns how long its start took.</summary>
     public async Task<TimeSpan> WaitUntilReadyAsync(CancellationToken stop)
     {
-        await Task.WhenAny(_startupTimeSource.Task, _process.ExitTask).WaitAsync(stop);
-        return _startupTimeSource.Task.IsCompleted
-            ? await _startupTimeSource.Task
+        await Task.WhenAny(_startupTimeCompletionSource.Task, _process.ExitTask).WaitAsync(stop);
+        return _startupTimeCompletionSource.Task.IsCompleted
+            ? await _startupTimeCompletionSource.Task
             : throw new CommandException("The sequencer did not start.");
     }
 
@@ -66,6 +69,6 @@ internal sealed class SequencerProcess : IAsyncDisposable
     {
         await _process.StopAsync();
         _process.Dispose();
-        _directory.Dispose();
+        _temporaryDirectory.Dispose();
     }
 }

@@ -11,7 +11,7 @@ namespace Ordo.Benchmarks;
 /// <summary>Requests IDs from a sequencer, one per connection, and checks that none is repeated.</summary>
 internal static class TcpIdsBench
 {
-    public static async Task<(int Ids, double PerSecond)> RunAsync(
+    public static async Task<(int IdCount, double IdsPerSecond)> RunAsync(
         HostAndPort server,
         int callers,
         TimeSpan duration,

@@ -78,16 +78,16 @@ internal static class BenchCommand
         {
             try
             {
-                result = await bench.RunAsync(progress.Show, stop.Token);
+                result = await bench.StartRingAndMeasureAsync(progress.Show, stop.ShutdownToken);
             }
             catch (Exception failure)
-                when (stop.Token.IsCancellationRequested
+                when (stop.ShutdownToken.IsCancellationRequested
                     && (failure is OperationCanceledException or RpcException or CommandException)
                 )
             {
                 return CommandException.FailureExitCode;
             }
-            catch (ChildFailedException failure) when (failure.Exit.HasReportedError)
+            catch (ChildStartupFailedException failure) when (failure.ExitInfo.HasReportedError)
             {
                 return failure.ExitCode;
             }
@@ -106,7 +106,9 @@ internal static class BenchCommand
                     {
                         finds = result.FindStatistics.Select(ToJsonObject),
                         saves = result.PutStatistics.Select(ToJsonObject),
-                        recoverySeconds = result.RecoveryTimes.Select(kill => Math.Round(kill.TotalSeconds, 3)),
+                        recoverySeconds = result.KeyRecoveryTimesAfterKill.Select(kill =>
+                            Math.Round(kill.TotalSeconds, 3)
+                        ),
                     }
                 )
             );
@@ -127,8 +129,8 @@ internal static class BenchCommand
             );
         }
 
-        table.Write();
-        foreach (var kill in result.RecoveryTimes)
+        table.WriteToConsole();
+        foreach (var kill in result.KeyRecoveryTimesAfterKill)
         {
             Console.Out.WriteLine(
                 $"A node was killed: after {kill.TotalSeconds:F2} s all {options.KeyCount} keys had been found again."

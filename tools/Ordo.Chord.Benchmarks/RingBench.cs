@@ -10,13 +10,13 @@ namespace Ordo.Chord.Benchmarks;
 /// <summary>What was measured on a ring of processes.</summary>
 /// <param name="FindStatistics">For each number of callers over one connection, the rates of <c>find</c>.</param>
 /// <param name="PutStatistics">The same of saving new keys, acknowledged by all holders.</param>
-/// <param name="RecoveryTimes">
+/// <param name="KeyRecoveryTimesAfterKill">
 /// For each node that was killed: how long until every key of the bench was found again through the asked node.
 /// </param>
 internal sealed record RingBenchResult(
     IReadOnlyList<(int Callers, CallStatistics Rates)> FindStatistics,
     IReadOnlyList<(int Callers, CallStatistics Rates)> PutStatistics,
-    IReadOnlyList<TimeSpan> RecoveryTimes
+    IReadOnlyList<TimeSpan> KeyRecoveryTimesAfterKill
 );
 
 /// <summary>A ring of processes on this machine, and one client with one connection to its first node.</summary>
@@ -30,7 +30,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     private readonly List<ChildProcess> _nodeProcesses = [];
 
     /// <summary>Starts the ring, measures, and ends it.</summary>
-    public async Task<RingBenchResult> RunAsync(Action<string> progress, CancellationToken stop)
+    public async Task<RingBenchResult> StartRingAndMeasureAsync(Action<string> progress, CancellationToken stop)
     {
         for (var i = 1; i <= options.NodeCount; i++)
         {
@@ -43,7 +43,7 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
                     .. i == 1 ? (string[])[] : ["--join", GetNodeAddress(1)],
                 ])
             );
-            await _nodeProcesses[^1].FirstOutputLine.WaitAsync(stop);
+            await _nodeProcesses[^1].FirstOutputLineTask.WaitAsync(stop);
         }
 
         _ = HostAndPort.TryParse(GetNodeAddress(1), out var first);
@@ -60,20 +60,20 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
         {
             progress($"find with {callers} callers");
             await MeasureFindsAsync(client, callers, options.WarmUpDuration, stop);
-            finds.Add((callers, await MeasureFindsAsync(client, callers, options.Duration, stop)));
+            finds.Add((callers, await MeasureFindsAsync(client, callers, options.MeasurementDuration, stop)));
             progress($"save with {callers} callers");
             var run = $"{callers}-{Stopwatch.GetTimestamp()}";
             puts.Add(
                 (
                     callers,
-                    await LoadGenerator.RunAsync(callers, options.Duration, number =>
+                    await LoadGenerator.RunAsync(callers, options.MeasurementDuration, number =>
                         client.SaveAsync($"{run}-{number}", "a text", stop)
                     )
                 )
             );
         }
 
-        return new RingBenchResult(finds, puts, await MeasureRecoveryAsync(client, progress, stop));
+        return new RingBenchResult(finds, puts, await KillNodesAndMeasureRecoveryAsync(client, progress, stop));
     }
 
     /// <inheritdoc/>
@@ -100,17 +100,17 @@ internal sealed class RingBench(RingBenchOptions options) : IAsyncDisposable
     /// <summary>
     /// Kills nodes one after the other, the asked one never, and waits each time until every key is found.
     /// </summary>
-    private async Task<IReadOnlyList<TimeSpan>> MeasureRecoveryAsync(
+    private async Task<IReadOnlyList<TimeSpan>> KillNodesAndMeasureRecoveryAsync(
         LegacyProtocolClient client,
         Action<string> progress,
         CancellationToken stop
     )
     {
         var recoveryTimes = new List<TimeSpan>();
-        while (recoveryTimes.Count < options.KillCount)
+        while (recoveryTimes.Count < options.NodeKillCount)
         {
             var victim = _nodeProcesses[^1];
-            progress($"killing process {victim.Id}");
+            progress($"killing process {victim.ProcessId}");
             _nodeProcesses.RemoveAt(_nodeProcesses.Count - 1);
             var stopwatch = Stopwatch.StartNew();
             await victim.KillAsync();

@@ -15,24 +15,27 @@ internal sealed class FilesBootstrapScenario
     public const string NoDiscardedHistoryInvariant = "No server discards a committed history";
 
     private readonly SeededRandom _random;
-    private readonly int[] _servers;
-    private readonly int[] _wipedServers;
-    private readonly int[] _survivors;
+    private readonly int[] _serverNumbers;
+    private readonly int[] _wipedServerNumbers;
+    private readonly int[] _unwipedServerNumbers;
     private readonly SimulatedCluster<Message> _cluster;
 
     private FilesBootstrapScenario(ulong seed, TextWriter? trace, FilesScenario.NodeFactory createNode)
     {
         _random = new SeededRandom(seed);
-        _servers = [.. Enumerable.Range(0, _random.NextBool(0.7) ? 3 : 5)];
-        _wipedServers = [.. _servers.OrderBy(_ => _random.Next(1000)).Take((_servers.Length / 2) + 1)];
-        _survivors = [.. _servers.Except(_wipedServers)];
-        _cluster = new SimulatedCluster<Message>(_random, _servers, CreateNode, ChannelKind.Fifo, trace);
+        _serverNumbers = [.. Enumerable.Range(0, _random.NextBool(0.7) ? 3 : 5)];
+        _wipedServerNumbers =
+        [
+            .. _serverNumbers.OrderBy(_ => _random.Next(1000)).Take((_serverNumbers.Length / 2) + 1),
+        ];
+        _unwipedServerNumbers = [.. _serverNumbers.Except(_wipedServerNumbers)];
+        _cluster = new SimulatedCluster<Message>(_random, _serverNumbers, CreateNode, NetworkChannelKind.Fifo, trace);
 
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records) =>
             createNode(
                 new(
                     server,
-                    _servers,
+                    _serverNumbers,
                     RequestAndSessionIdSeed: _random.NextInRange(1, long.MaxValue / 2),
                     LeaderToken: _random.NextInRange(1, long.MaxValue / 2)
                 ),
@@ -45,34 +48,39 @@ internal sealed class FilesBootstrapScenario
 
     private void Run()
     {
-        _cluster.RunWithoutFaults(TimeSpan.FromSeconds(1));
+        _cluster.HealAndRunWithoutFaults(TimeSpan.FromSeconds(1));
         if (_random.NextBool(0.5))
         {
             RestartAll(); // The old cluster reaches a later epoch than the new one starts with.
         }
 
-        var oldContents = CreateAndAppendToFile(_servers, "old");
+        var oldContents = CreateAndAppendToFile(_serverNumbers, "old");
         if (_random.NextBool(0.5))
         {
-            RestartSurvivorsBeforeBootstrap();
+            WipeQuorumAndReturnSurvivorsEarly();
         }
         else
         {
-            RestartSurvivorsAfterBootstrap();
+            WipeQuorumAndReturnSurvivorsLate();
         }
 
-        AssertResponses(_survivors, BuildReadCommand(), oldContents, NoDiscardedHistoryInvariant);
+        SendCommandAndAssertResponses(
+            _unwipedServerNumbers,
+            BuildReadFileCommand(),
+            oldContents,
+            NoDiscardedHistoryInvariant
+        );
     }
 
     /// <summary>Each survivor keeps running, or is back within two seconds.</summary>
-    private void RestartSurvivorsBeforeBootstrap()
+    private void WipeQuorumAndReturnSurvivorsEarly()
     {
-        RestartServers(_wipedServers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
-        RestartServers([.. _survivors.Where(_ => _random.NextBool(0.7))], minSeconds: 0, maxSeconds: 2);
+        RestartServers(_wipedServerNumbers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
+        RestartServers([.. _unwipedServerNumbers.Where(_ => _random.NextBool(0.7))], minSeconds: 0, maxSeconds: 2);
         _cluster.RunFor(TimeSpan.FromSeconds(1));
-        AssertResponses(
-            _wipedServers,
-            BuildCreateCommand(),
+        SendCommandAndAssertResponses(
+            _wipedServerNumbers,
+            BuildCreateFileCommand(),
             "NO QUORUM",
             NoBootstrapOverHistoryInvariant,
             seconds: 4.1
@@ -80,25 +88,35 @@ internal sealed class FilesBootstrapScenario
     }
 
     /// <summary>The new history may be shorter or longer than the old one. Both begin with the same command.</summary>
-    private void RestartSurvivorsAfterBootstrap()
+    private void WipeQuorumAndReturnSurvivorsLate()
     {
-        RestartServers(_wipedServers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
-        RestartServers(_survivors, minSeconds: 6, maxSeconds: 6.5);
+        RestartServers(_wipedServerNumbers, minSeconds: 0, maxSeconds: 0.5, losesDisk: true);
+        RestartServers(_unwipedServerNumbers, minSeconds: 6, maxSeconds: 6.5);
         _cluster.RunFor(TimeSpan.FromSeconds(5.5));
-        var newContents = CreateAndAppendToFile(_wipedServers, "new");
+        var newContents = CreateAndAppendToFile(_wipedServerNumbers, "new");
         _cluster.RunFor(TimeSpan.FromSeconds(1.5));
         if (_random.NextBool(0.5))
         {
             RestartAll(); // The servers of both clusters hold elections at the same time.
         }
 
-        AssertResponses(_wipedServers, BuildReadCommand(), newContents, NoDiscardedHistoryInvariant);
-        AssertResponses(_wipedServers, BuildCreateCommand(), "ALREADY EXISTS", FilesScenario.ProgressInvariant);
+        SendCommandAndAssertResponses(
+            _wipedServerNumbers,
+            BuildReadFileCommand(),
+            newContents,
+            NoDiscardedHistoryInvariant
+        );
+        SendCommandAndAssertResponses(
+            _wipedServerNumbers,
+            BuildCreateFileCommand(),
+            "ALREADY EXISTS",
+            FilesScenario.ProgressInvariant
+        );
     }
 
     private void RestartAll()
     {
-        RestartServers(_servers, minSeconds: 0, maxSeconds: 0.5);
+        RestartServers(_serverNumbers, minSeconds: 0, maxSeconds: 0.5);
         _cluster.RunFor(TimeSpan.FromSeconds(3));
     }
 
@@ -115,10 +133,15 @@ internal sealed class FilesBootstrapScenario
     private string CreateAndAppendToFile(int[] cluster, string text)
     {
         var lineCount = (int)_random.NextInRange(1, 4);
-        AssertResponses([cluster[0]], BuildCreateCommand(), "CREATED", FilesScenario.ProgressInvariant);
+        SendCommandAndAssertResponses(
+            [cluster[0]],
+            BuildCreateFileCommand(),
+            "CREATED",
+            FilesScenario.ProgressInvariant
+        );
         for (var count = 0; count < lineCount; count++)
         {
-            AssertResponses(
+            SendCommandAndAssertResponses(
                 [cluster[0]],
                 new FileCommand("append", "log", text),
                 "WROTE",
@@ -129,7 +152,7 @@ internal sealed class FilesBootstrapScenario
         return string.Concat(Enumerable.Repeat($"{text}\n", lineCount));
     }
 
-    private void AssertResponses(
+    private void SendCommandAndAssertResponses(
         int[] servers,
         FileCommand command,
         string expected,
@@ -159,7 +182,7 @@ internal sealed class FilesBootstrapScenario
         }
     }
 
-    private static FileCommand BuildCreateCommand() => new("create", "log", "");
+    private static FileCommand BuildCreateFileCommand() => new("create", "log", "");
 
-    private static FileCommand BuildReadCommand() => new("read", "log", "");
+    private static FileCommand BuildReadFileCommand() => new("read", "log", "");
 }

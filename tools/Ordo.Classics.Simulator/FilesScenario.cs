@@ -21,10 +21,10 @@ internal sealed class FilesScenario
 
     private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan RecoveryPhaseDuration = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan FinalRequestDuration = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan FinalResponseWaitTime = TimeSpan.FromSeconds(0.5);
 
     private readonly SeededRandom _random;
-    private readonly int[] _servers;
+    private readonly int[] _serverNumbers;
     private readonly SimulatedCluster<Message> _cluster;
 
     /// <summary>The longest sequence that any server has committed.</summary>
@@ -35,25 +35,28 @@ internal sealed class FilesScenario
     private readonly Dictionary<int, int> _appliedCountByServer = [];
 
     /// <summary>The servers whose disks hold a history that they adopted from a leader.</summary>
-    private readonly HashSet<int> _caughtUpServers = [];
-    private int _appendCount;
+    private readonly HashSet<int> _serversWithAdoptedHistory = [];
+    private int _createdAppendCommandCount;
 
     private FilesScenario(ulong seed, TextWriter? trace, NodeFactory createNode)
     {
         _random = new SeededRandom(seed);
-        _servers = [.. Enumerable.Range(0, _random.NextBool(0.6) ? 3 : (int)_random.NextInRange(4, 5))];
+        _serverNumbers = [.. Enumerable.Range(0, _random.NextBool(0.6) ? 3 : (int)_random.NextInRange(4, 5))];
         var replayWindowBytes = (int)_random.NextInRange(200, 3000);
-        _cluster = new SimulatedCluster<Message>(_random, _servers, CreateNode, ChannelKind.Fifo, trace)
+        _cluster = new SimulatedCluster<Message>(_random, _serverNumbers, CreateNode, NetworkChannelKind.Fifo, trace)
         {
             OnStep = ObserveStep,
-            CanLoseDisk = TryLoseDisk,
+            CanLoseDisk = TryApproveDiskLoss,
         };
 
         INode<Message> CreateNode(int server, IReadOnlyList<byte[]> records)
         {
             var firstId = _random.NextInRange(1, long.MaxValue / 2);
             var token = _random.NextInRange(1, long.MaxValue / 2);
-            return createNode(new(server, _servers, firstId, token) { ReplayWindowBytes = replayWindowBytes }, records);
+            return createNode(
+                new(server, _serverNumbers, firstId, token) { ReplayWindowBytes = replayWindowBytes },
+                records
+            );
         }
     }
 
@@ -83,8 +86,8 @@ internal sealed class FilesScenario
     private void Run()
     {
         _cluster.ScheduleAfter(TimeSpan.Zero, SendRandomRequests);
-        _cluster.RunWithFaults(FaultPhaseDuration);
-        _cluster.RunWithoutFaults(RecoveryPhaseDuration);
+        _cluster.StartNodesAndRunWithFaults(FaultPhaseDuration);
+        _cluster.HealAndRunWithoutFaults(RecoveryPhaseDuration);
 
         var create = new FileCommand("create", FileName, "");
         CheckEveryServerResponds(() => create, "a create", response => response.Contains($"FILE '{FileName}'"));
@@ -105,7 +108,7 @@ internal sealed class FilesScenario
 
     private void SendRandomRequests()
     {
-        var server = _servers[_random.Next(_servers.Length)];
+        var server = _serverNumbers[_random.Next(_serverNumbers.Length)];
         var burstLength = _random.NextBool(0.2) ? 3 : 1;
         for (var count = 0; count < burstLength; count++)
         {
@@ -128,13 +131,13 @@ internal sealed class FilesScenario
     private void CheckEveryServerResponds(Func<FileCommand> command, string description, Func<string, bool> isExpected)
     {
         var responses = new Dictionary<int, string>();
-        foreach (var server in _servers)
+        foreach (var server in _serverNumbers)
         {
             SendRequest(server, command(), response => responses[server] = response);
         }
 
-        _cluster.RunWithoutFaults(FinalRequestDuration);
-        foreach (var server in _servers)
+        _cluster.HealAndRunWithoutFaults(FinalResponseWaitTime);
+        foreach (var server in _serverNumbers)
         {
             var response = responses.GetValueOrDefault(server, "nothing");
             CheckInvariant(isExpected(response), ProgressInvariant, () =>
@@ -143,7 +146,7 @@ internal sealed class FilesScenario
         }
     }
 
-    private FileCommand CreateNextAppend() => new("append", FileName, $"word{++_appendCount}");
+    private FileCommand CreateNextAppend() => new("append", FileName, $"word{++_createdAppendCommandCount}");
 
     private void SendRequest(int server, FileCommand command, Action<string> onResponse) =>
         _cluster.SendRequest(server, new ClientRequest(command), message =>
@@ -151,7 +154,7 @@ internal sealed class FilesScenario
             var response = ((ClientResponse)message).Text;
             if (command.Operation == "append")
             {
-                CheckResponse(command, response);
+                CheckAppendResponse(command, response);
             }
 
             onResponse(response);
@@ -161,7 +164,7 @@ internal sealed class FilesScenario
     /// An acknowledged change must be in the sequence. It stays there, because no server may deviate from the sequence
     /// and every server must return all of it in the end.
     /// </summary>
-    private void CheckResponse(FileCommand command, string response)
+    private void CheckAppendResponse(FileCommand command, string response)
     {
         if (response.Contains("NO QUORUM"))
         {
@@ -178,12 +181,12 @@ internal sealed class FilesScenario
         }
     }
 
-    private bool TryLoseDisk(int server)
+    private bool TryApproveDiskLoss(int server)
     {
-        var keepsQuorum = _caughtUpServers.Count(other => other != server) > _servers.Length / 2;
+        var keepsQuorum = _serversWithAdoptedHistory.Count(other => other != server) > _serverNumbers.Length / 2;
         if (keepsQuorum)
         {
-            _caughtUpServers.Remove(server);
+            _serversWithAdoptedHistory.Remove(server);
         }
 
         return keepsQuorum;
@@ -196,13 +199,13 @@ internal sealed class FilesScenario
             switch (message)
             {
                 case NewLeaderAck:
-                    _caughtUpServers.Add(server);
+                    _serversWithAdoptedHistory.Add(server);
                     break;
                 case NewLeader proposal:
                     CheckOneLeaderPerEpoch(server, proposal.Epoch);
                     break;
                 case NewLeaderCommit commit:
-                    _caughtUpServers.Add(server);
+                    _serversWithAdoptedHistory.Add(server);
                     CheckOneLeaderPerEpoch(server, commit.Epoch);
                     break;
                 case TransactionsApplied applied:
@@ -232,7 +235,7 @@ internal sealed class FilesScenario
         {
             if (index == _committedLog.Count)
             {
-                RecordCommit(transaction);
+                RecordAndCheckCommit(transaction);
             }
 
             var expected = _committedLog[index++];
@@ -246,7 +249,7 @@ internal sealed class FilesScenario
         _appliedCountByServer[server] = index;
     }
 
-    private void RecordCommit(Transaction transaction)
+    private void RecordAndCheckCommit(Transaction transaction)
     {
         var command = transaction.Command;
         _committedLog.Add(transaction);

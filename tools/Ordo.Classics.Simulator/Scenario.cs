@@ -11,8 +11,8 @@ internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
     public static IReadOnlyList<Scenario> All { get; } =
     [
         new("sequencer", SequencerScenario.Run),
-        new("primary", PrimaryScenario.RunPrimaryProtocol),
-        new("multicast", PrimaryScenario.RunMulticastProtocol),
+        new("primary", PrimaryBackupScenario.RunPrimaryProtocol),
+        new("multicast", PrimaryBackupScenario.RunMulticastProtocol),
         new("files", FilesScenario.Run),
     ];
 }
@@ -23,5 +23,5 @@ internal sealed record Scenario(string Name, Action<ulong, TextWriter?> Run)
 internal sealed class InvariantViolationException(string invariant, string details)
     : Exception($"{invariant}: {details}")
 {
-    public string Invariant { get; } = invariant;
+    public string InvariantName { get; } = invariant;
 }

@@ -19,21 +19,21 @@ internal sealed class SequencerScenario
     public const string DeliveryBeforeResponseInvariant = "Live servers deliver before the response";
     public const string ProgressInvariant = "Progress";
 
-    private const int MaxBurstSize = 2 * ServerProgress.MaxInFlightIds;
+    private const int MaxBurstSize = 2 * ServerDeliveryProgress.MaxInFlightIds;
 
     private static readonly TimeSpan FaultPhaseDuration = TimeSpan.FromSeconds(20);
 
     /// <summary>Enough for a resend that began during the faults to time out, and for the next one to finish.</summary>
-    private static readonly TimeSpan RecoveryPhaseDuration = 3 * ServerProgress.ResendTimeout;
+    private static readonly TimeSpan RecoveryPhaseDuration = 3 * ServerDeliveryProgress.ResendTimeout;
 
     private readonly SeededRandom _random;
     private readonly SimulatedCluster<SequencerMessage> _cluster;
     private readonly Func<int, INode<SequencerMessage>, INode<SequencerMessage>> _decorateNode;
-    private readonly int[] _servers;
-    private readonly int? _legacyServer;
+    private readonly int[] _serverNumbers;
+    private readonly int? _legacyServerNumber;
 
     /// <summary>The last ID that each server has acknowledged since it last lost its disk.</summary>
-    private readonly Dictionary<int, long> _lastDeliveredIds;
+    private readonly Dictionary<int, long> _lastDeliveredIdByServer;
 
     private long _lastRespondedId;
     private Phase _phase = Phase.Faults;
@@ -46,19 +46,19 @@ internal sealed class SequencerScenario
     {
         _random = new SeededRandom(seed);
         _decorateNode = decorate;
-        _servers = [.. Enumerable.Range(1, 1 + _random.Next(5))];
-        _legacyServer = _random.NextBool(0.5) ? _servers[^1] : null;
-        _lastDeliveredIds = _servers.ToDictionary(server => server, _ => 0L);
+        _serverNumbers = [.. Enumerable.Range(1, 1 + _random.Next(5))];
+        _legacyServerNumber = _random.NextBool(0.5) ? _serverNumbers[^1] : null;
+        _lastDeliveredIdByServer = _serverNumbers.ToDictionary(server => server, _ => 0L);
         _cluster = new SimulatedCluster<SequencerMessage>(
             _random,
-            [SequencerNodeNumber, .. _servers],
+            [SequencerNodeNumber, .. _serverNumbers],
             CreateNode,
-            ChannelKind.Unordered,
+            NetworkChannelKind.Unordered,
             trace
         )
         {
             OnStep = ObserveStep,
-            CanLoseDisk = TryLoseDisk,
+            CanLoseDisk = TryApproveDiskLoss,
         };
     }
 
@@ -88,13 +88,13 @@ internal sealed class SequencerScenario
 
     private void Run()
     {
-        SendRequests();
-        _cluster.RunWithFaults(FaultPhaseDuration);
+        SendRequestBurstAndReschedule();
+        _cluster.StartNodesAndRunWithFaults(FaultPhaseDuration);
 
         // Requests continue, because the sequencer notices an empty server only when it has something to send.
         _phase = Phase.Recovery;
-        _cluster.RunWithoutFaults(RecoveryPhaseDuration);
-        foreach (var (server, delivered) in _lastDeliveredIds)
+        _cluster.HealAndRunWithoutFaults(RecoveryPhaseDuration);
+        foreach (var (server, delivered) in _lastDeliveredIdByServer)
         {
             CheckInvariant(delivered >= _lastRespondedId, ProgressInvariant, () =>
                 $"Server {server} has delivered {delivered} of {_lastRespondedId} IDs, long after the last fault."
@@ -108,13 +108,13 @@ internal sealed class SequencerScenario
             _cluster.SendRequest(SequencerNodeNumber, SequencerMessage.Request, _ => responses++);
         }
 
-        _cluster.RunWithoutFaults(SequencerNode.AcknowledgmentTimeout / 2);
+        _cluster.HealAndRunWithoutFaults(SequencerNode.AcknowledgmentTimeout / 2);
         CheckInvariant(responses == MaxBurstSize, ProgressInvariant, () =>
             $"Only {responses} of {MaxBurstSize} final requests were answered."
         );
     }
 
-    private void SendRequests()
+    private void SendRequestBurstAndReschedule()
     {
         if (_phase == Phase.Healthy)
         {
@@ -128,38 +128,38 @@ internal sealed class SequencerScenario
         }
 
         var maxDelay = TimeSpan.FromSeconds(_phase == Phase.Faults ? 0.6 : 2);
-        _cluster.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, maxDelay), SendRequests);
+        _cluster.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, maxDelay), SendRequestBurstAndReschedule);
     }
 
     private INode<SequencerMessage> CreateNode(int number, IReadOnlyList<byte[]> records)
     {
         if (number == SequencerNodeNumber)
         {
-            var window = _random.NextBool(0.2) ? 2 : ServerProgress.MaxInFlightIds;
-            return _decorateNode(number, new SequencerNode(_servers, records, window));
+            var window = _random.NextBool(0.2) ? 2 : ServerDeliveryProgress.MaxInFlightIds;
+            return _decorateNode(number, new SequencerNode(_serverNumbers, records, window));
         }
 
-        if (number == _legacyServer)
+        if (number == _legacyServerNumber)
         {
-            _lastDeliveredIds[number] = 0;
+            _lastDeliveredIdByServer[number] = 0;
             return new FakeLegacyServer();
         }
 
         var server = new DeliveryServerNode(records);
-        CheckInvariant(server.LastDeliveredId >= _lastDeliveredIds[number], DurabilityInvariant, () =>
-            $"Server {number} acknowledged {_lastDeliveredIds[number]}, but restarted at {server.LastDeliveredId}."
+        CheckInvariant(server.LastDeliveredId >= _lastDeliveredIdByServer[number], DurabilityInvariant, () =>
+            $"Server {number} acknowledged {_lastDeliveredIdByServer[number]}, but restarted at {server.LastDeliveredId}."
         );
         return _decorateNode(number, server);
     }
 
-    private bool TryLoseDisk(int number)
+    private bool TryApproveDiskLoss(int number)
     {
         if (number == SequencerNodeNumber)
         {
             return false;
         }
 
-        _lastDeliveredIds[number] = 0;
+        _lastDeliveredIdByServer[number] = 0;
         return true;
     }
 
@@ -186,8 +186,8 @@ internal sealed class SequencerScenario
         _lastRespondedId = id;
         if (_phase == Phase.Healthy)
         {
-            CheckInvariant(_lastDeliveredIds.Values.Min() >= id, DeliveryBeforeResponseInvariant, () =>
-                $"ID {id} was returned when the servers had delivered {string.Join(", ", _lastDeliveredIds.Values)}."
+            CheckInvariant(_lastDeliveredIdByServer.Values.Min() >= id, DeliveryBeforeResponseInvariant, () =>
+                $"ID {id} was returned when the servers had delivered {string.Join(", ", _lastDeliveredIdByServer.Values)}."
             );
         }
     }
@@ -195,10 +195,12 @@ internal sealed class SequencerScenario
     private void ObserveAcknowledgment(int server, long id)
     {
         // A legacy server acknowledges several IDs in one message.
-        CheckInvariant(id <= _lastDeliveredIds[server] + 1 || server == _legacyServer, DeliveryOrderInvariant, () =>
-            $"Server {server} delivered {id} after {_lastDeliveredIds[server]}."
+        CheckInvariant(
+            id <= _lastDeliveredIdByServer[server] + 1 || server == _legacyServerNumber,
+            DeliveryOrderInvariant,
+            () => $"Server {server} delivered {id} after {_lastDeliveredIdByServer[server]}."
         );
-        _lastDeliveredIds[server] = Math.Max(_lastDeliveredIds[server], id);
+        _lastDeliveredIdByServer[server] = Math.Max(_lastDeliveredIdByServer[server], id);
     }
 
     /// <summary>

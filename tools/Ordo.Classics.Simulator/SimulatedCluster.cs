@@ -4,7 +4,7 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Simulator;
 
 /// <summary>How the simulated network treats the messages between two nodes.</summary>
-internal enum ChannelKind
+internal enum NetworkChannelKind
 {
     /// <summary>
     /// Each message has its own TCP connection. Messages overtake each other, and any one of them can be lost.
@@ -31,11 +31,11 @@ internal sealed class SimulatedCluster<TMessage>(
     SeededRandom random,
     IReadOnlyList<int> nodeNumbers,
     Func<int, IReadOnlyList<byte[]>, INode<TMessage>> createNode,
-    ChannelKind channelKind,
+    NetworkChannelKind channelKind,
     TextWriter? trace
 )
 {
-    private const int MaxEvents = 5_000_000;
+    private const int MaxScheduledEventsPerRun = 5_000_000;
     private const double MessageLossProbability = 0.005;
     private const double LongDelayProbability = 0.02;
     private const double CrashDuringStepProbability = 0.002;
@@ -67,7 +67,7 @@ internal sealed class SimulatedCluster<TMessage>(
     public INode<TMessage>? GetNode(int number) => _hosts[number].Node;
 
     /// <summary>Starts all nodes at slightly different times, and injects faults for the given duration.</summary>
-    public void RunWithFaults(TimeSpan duration)
+    public void StartNodesAndRunWithFaults(TimeSpan duration)
     {
         _faultsEnabled = true;
         foreach (var number in nodeNumbers)
@@ -75,12 +75,12 @@ internal sealed class SimulatedCluster<TMessage>(
             ScheduleAfter(RandomMilliseconds(0, 500), () => StartNode(number));
         }
 
-        ScheduleAfter(RandomMilliseconds(0, 1000), InjectFault);
+        ScheduleAfter(RandomMilliseconds(0, 1000), InjectFaultAndReschedule);
         RunFor(duration);
     }
 
     /// <summary>Ends all partitions, starts all nodes and runs without new faults. Progress can be checked afterward.</summary>
-    public void RunWithoutFaults(TimeSpan duration)
+    public void HealAndRunWithoutFaults(TimeSpan duration)
     {
         trace?.WriteLine($"{Now} all faults end");
         _faultsEnabled = false;
@@ -138,9 +138,12 @@ internal sealed class SimulatedCluster<TMessage>(
         var end = Now + duration;
         while (_events.TryPeek(out var action, out var due) && due.Microseconds <= end.Microseconds)
         {
-            if (_scheduledEventCount > MaxEvents)
+            if (_scheduledEventCount > MaxScheduledEventsPerRun)
             {
-                throw new InvariantViolationException("Progress", $"The run needs more than {MaxEvents} events.");
+                throw new InvariantViolationException(
+                    "Progress",
+                    $"The run needs more than {MaxScheduledEventsPerRun} events."
+                );
             }
 
             _events.Dequeue();
@@ -151,7 +154,7 @@ internal sealed class SimulatedCluster<TMessage>(
         Now = end;
     }
 
-    private void InjectFault()
+    private void InjectFaultAndReschedule()
     {
         if (!_faultsEnabled)
         {
@@ -162,10 +165,10 @@ internal sealed class SimulatedCluster<TMessage>(
         switch (random.Next(10))
         {
             case < 3:
-                CrashNode(number);
+                CrashNodeAndScheduleRestart(number);
                 break;
             case 3:
-                nodeNumbers.Where(_ => random.NextBool(0.7)).ToList().ForEach(CrashNode);
+                nodeNumbers.Where(_ => random.NextBool(0.7)).ToList().ForEach(CrashNodeAndScheduleRestart);
                 break;
             case 4:
                 _hosts[number].PausedUntil = Instant.Max(
@@ -183,7 +186,7 @@ internal sealed class SimulatedCluster<TMessage>(
                 break;
         }
 
-        ScheduleAfter(RandomMilliseconds(50, 2000), InjectFault);
+        ScheduleAfter(RandomMilliseconds(50, 2000), InjectFaultAndReschedule);
     }
 
     /// <summary>Either splits the nodes into two groups, or blocks random links in one direction.</summary>
@@ -223,7 +226,7 @@ internal sealed class SimulatedCluster<TMessage>(
         StepNode(number, effects => node.Start(Now, effects));
     }
 
-    private void CrashNode(int number)
+    private void CrashNodeAndScheduleRestart(int number)
     {
         if (_hosts[number].Node is null)
         {
@@ -261,7 +264,7 @@ internal sealed class SimulatedCluster<TMessage>(
             _faultsEnabled && effects.RecordsToPersist.Count > 0 && random.NextBool(CrashDuringStepProbability);
         if (crashes && random.NextBool(0.5))
         {
-            CrashNode(number);
+            CrashNodeAndScheduleRestart(number);
             return;
         }
 
@@ -285,7 +288,7 @@ internal sealed class SimulatedCluster<TMessage>(
 
         if (crashes)
         {
-            CrashNode(number);
+            CrashNodeAndScheduleRestart(number);
         }
         else
         {
@@ -338,7 +341,7 @@ internal sealed class SimulatedCluster<TMessage>(
         if (receiver != from && isLost)
         {
             trace?.WriteLine($"{Now} {receiver} <- {from} is lost: {message}");
-            if (channelKind == ChannelKind.Fifo)
+            if (channelKind == NetworkChannelKind.Fifo)
             {
                 BreakConnection(
                     from,
@@ -352,7 +355,7 @@ internal sealed class SimulatedCluster<TMessage>(
         }
 
         var node = _hosts[receiver].Node;
-        if (node is null || (channelKind == ChannelKind.Fifo && connection.BelongsToEarlierProcess(this)))
+        if (node is null || (channelKind == NetworkChannelKind.Fifo && connection.BelongsToEarlierProcess(this)))
         {
             BreakConnection(from, receiver, connection);
             return;
@@ -364,7 +367,7 @@ internal sealed class SimulatedCluster<TMessage>(
         }
 
         var arrival = Now + RandomNetworkDelay();
-        if (channelKind == ChannelKind.Fifo)
+        if (channelKind == NetworkChannelKind.Fifo)
         {
             connection.Open(this);
             arrival = connection.ReserveArrivalTime(receiver, arrival);
@@ -387,9 +390,9 @@ internal sealed class SimulatedCluster<TMessage>(
         }
 
         var detectedAt = Now + detectionDelay + RandomNetworkDelay();
-        if (channelKind == ChannelKind.Fifo)
+        if (channelKind == NetworkChannelKind.Fifo)
         {
-            detectedAt = connection.Close(detectedAt);
+            detectedAt = connection.BreakAndGetDetectionTime(detectedAt);
         }
 
         foreach (var (number, peer) in (ReadOnlySpan<(int, int)>)[(first, second), (second, first)])
@@ -398,7 +401,7 @@ internal sealed class SimulatedCluster<TMessage>(
             ScheduleAt(detectedAt, () =>
             {
                 var node = _hosts[number].Node;
-                EnqueueInput(number, node, effects =>
+                DeliverInputWhenUnpaused(number, node, effects =>
                 {
                     trace?.WriteLine($"{Now} {number} is disconnected from {peer}");
                     node!.OnDisconnected(Address.ForNode(peer), Now, effects);
@@ -409,10 +412,10 @@ internal sealed class SimulatedCluster<TMessage>(
 
     /// <summary>Schedules an input for one process. It is dropped if that process has ended by then.</summary>
     private void ScheduleInput(int number, INode<TMessage>? node, Instant dueAt, Action<Effects<TMessage>> input) =>
-        ScheduleAt(dueAt, () => EnqueueInput(number, node, input));
+        ScheduleAt(dueAt, () => DeliverInputWhenUnpaused(number, node, input));
 
     /// <summary>Hands an input to a process. A paused process gets its inputs later, in the same order.</summary>
-    private void EnqueueInput(int number, INode<TMessage>? node, Action<Effects<TMessage>> input)
+    private void DeliverInputWhenUnpaused(int number, INode<TMessage>? node, Action<Effects<TMessage>> input)
     {
         var host = _hosts[number];
         host.PendingInputs.Enqueue((node, input));
@@ -465,7 +468,7 @@ internal sealed class SimulatedCluster<TMessage>(
         public Instant TimerDueAt { get; set; }
     }
 
-    /// <summary>The TCP connection between two nodes. Only <see cref="ChannelKind.Fifo"/> changes it.</summary>
+    /// <summary>The TCP connection between two nodes. Only <see cref="NetworkChannelKind.Fifo"/> changes it.</summary>
     private sealed class Connection(int low, int high)
     {
         private (INode<TMessage>?, INode<TMessage>?)? _connectedProcesses;
@@ -492,7 +495,7 @@ internal sealed class SimulatedCluster<TMessage>(
         }
 
         /// <summary>Returns when the nodes learn of the break.</summary>
-        public Instant Close(Instant earliest)
+        public Instant BreakAndGetDetectionTime(Instant earliest)
         {
             _connectedProcesses = null;
             BrokenUntil = Instant.Max(ReserveArrivalTime(low, earliest), ReserveArrivalTime(high, earliest));

@@ -16,23 +16,24 @@ namespace Ordo.Lab;
 internal sealed class ExperimentRecorder
 {
     private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly string[] DisplayedSequences = ["orders", "invoices"];
+    private static readonly string[] DisplayedSequenceNames = ["orders", "invoices"];
 
-    private readonly ArrayBufferWriter<byte> _buffer = new();
-    private readonly List<(NetworkLink Link, string Kind, Instant Time, Instant? ArrivesAt)> _messages = [];
-    private readonly List<(MemberId Member, string Text, Instant Time)> _responses = [];
+    private readonly ArrayBufferWriter<byte> _jsonBuffer = new();
+    private readonly List<(NetworkLink Link, string Kind, Instant Time, Instant? ArrivesAt)> _unreportedPeerMessages =
+    [];
+    private readonly List<(MemberId Member, string Text, Instant Time)> _unreportedClientResponses = [];
 
     public ExperimentRecorder(LabExperiment experiment)
     {
         Experiment = experiment;
         var observer = experiment.World.Observer;
-        observer.MessageSent = (link, message, arrivesAt) =>
-            _messages.Add((link, GetMessageKind(message), experiment.World.EventQueue.Now, arrivesAt));
-        observer.CommandCompleted = (attempt, outcome, result) =>
+        observer.PeerMessageSent = (link, message, arrivesAt) =>
+            _unreportedPeerMessages.Add((link, GetMessageKind(message), experiment.World.EventQueue.Now, arrivesAt));
+        observer.CommandAttemptEnded = (attempt, outcome, result) =>
         {
             if (FormatResponse(attempt.Command, outcome, result) is { } text)
             {
-                _responses.Add((attempt.TargetHost.MemberId, text, experiment.World.EventQueue.Now));
+                _unreportedClientResponses.Add((attempt.TargetHost.MemberId, text, experiment.World.EventQueue.Now));
             }
         };
     }
@@ -43,16 +44,16 @@ internal sealed class ExperimentRecorder
     public void RunWithoutRecording(Instant time)
     {
         Experiment.RunUntil(time);
-        _messages.Clear();
-        _responses.Clear();
+        _unreportedPeerMessages.Clear();
+        _unreportedClientResponses.Clear();
     }
 
     /// <summary>Lets the world go on up to an instant.</summary>
-    public string RunUntil(Instant until)
+    public string RunUntilAndReturnJson(Instant until)
     {
         var world = Experiment.World;
-        _buffer.ResetWrittenCount();
-        using var json = new Utf8JsonWriter(_buffer);
+        _jsonBuffer.ResetWrittenCount();
+        using var json = new Utf8JsonWriter(_jsonBuffer);
         json.WriteStartObject();
         json.WriteStartArray("frames");
         do
@@ -62,8 +63,8 @@ internal sealed class ExperimentRecorder
             WriteFrame(json);
         } while (world.EventQueue.Now < until && Experiment.Violation is null);
         json.WriteEndArray();
-        WriteMessages(json);
-        WriteResponses(json);
+        WriteAndClearPeerMessages(json);
+        WriteAndClearClientResponses(json);
         if (Experiment.Violation is { } violation)
         {
             json.WriteStartObject("violation");
@@ -74,7 +75,7 @@ internal sealed class ExperimentRecorder
 
         json.WriteEndObject();
         json.Flush();
-        return Encoding.UTF8.GetString(_buffer.WrittenSpan);
+        return Encoding.UTF8.GetString(_jsonBuffer.WrittenSpan);
     }
 
     private void WriteFrame(Utf8JsonWriter json)
@@ -86,7 +87,7 @@ internal sealed class ExperimentRecorder
         OrdoState? newest = null;
         foreach (var host in world.Hosts)
         {
-            var member = host.RunningProcess?.Member;
+            var member = host.ProcessWithStartedMember?.Member;
             newest =
                 member is not null && (newest is null || member.State.Position > newest.Position)
                     ? member.State
@@ -96,7 +97,7 @@ internal sealed class ExperimentRecorder
 
         json.WriteEndArray();
         json.WriteStartObject("last");
-        foreach (var name in DisplayedSequences)
+        foreach (var name in DisplayedSequenceNames)
         {
             if (newest is not null && newest.Sequences.TryGet(name, out var sequence))
             {
@@ -142,10 +143,10 @@ internal sealed class ExperimentRecorder
         json.WriteEndObject();
     }
 
-    private void WriteMessages(Utf8JsonWriter json)
+    private void WriteAndClearPeerMessages(Utf8JsonWriter json)
     {
         json.WriteStartArray("messages");
-        foreach (var (link, kind, time, arrivesAt) in _messages)
+        foreach (var (link, kind, time, arrivesAt) in _unreportedPeerMessages)
         {
             json.WriteStartArray();
             json.WriteNumberValue(link.SourceMemberId.Value);
@@ -157,13 +158,13 @@ internal sealed class ExperimentRecorder
         }
 
         json.WriteEndArray();
-        _messages.Clear();
+        _unreportedPeerMessages.Clear();
     }
 
-    private void WriteResponses(Utf8JsonWriter json)
+    private void WriteAndClearClientResponses(Utf8JsonWriter json)
     {
         json.WriteStartArray("responses");
-        foreach (var (member, text, time) in _responses)
+        foreach (var (member, text, time) in _unreportedClientResponses)
         {
             json.WriteStartArray();
             json.WriteNumberValue(time.Microseconds);
@@ -173,7 +174,7 @@ internal sealed class ExperimentRecorder
         }
 
         json.WriteEndArray();
-        _responses.Clear();
+        _unreportedClientResponses.Clear();
     }
 
     private static string FormatRole(RaftRole role) =>

@@ -41,7 +41,7 @@ internal static partial class Program
     [JSExport]
     internal static void Inject(string spec)
     {
-        _recorder!.Experiment.ScheduleFaults([]);
+        _recorder!.Experiment.ReplaceScheduledFaults([]);
         _recorder.Experiment.InjectFault(spec);
     }
 
@@ -50,13 +50,14 @@ internal static partial class Program
     [JSExport]
     internal static void ReplayTo(double timeMicroseconds, string faults)
     {
-        _recorder!.Experiment.ScheduleFaults(ParseFaults(faults));
+        _recorder!.Experiment.ReplaceScheduledFaults(ParseFaults(faults));
         _recorder.RunWithoutRecording(new Instant((long)timeMicroseconds));
     }
 
     /// <summary>Lets the world go on, and gives what was to be seen.</summary>
     [JSExport]
-    internal static string Run(double untilMicroseconds) => _recorder!.RunUntil(new Instant((long)untilMicroseconds));
+    internal static string Run(double untilMicroseconds) =>
+        _recorder!.RunUntilAndReturnJson(new Instant((long)untilMicroseconds));
 
     private static ManualFault[] ParseFaults(string faults) =>
         [.. faults.Split(',', StringSplitOptions.RemoveEmptyEntries).Select(ParseFault)];

@@ -10,7 +10,7 @@ namespace Ordo.Olympics.Benchmarks;
 /// </summary>
 internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDisposable
 {
-    private const int ConcurrentClients = 8;
+    private const int ConcurrentClientCount = 8;
     private static readonly TimeSpan MeasurementDuration = TimeSpan.FromSeconds(5);
 
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })
@@ -23,7 +23,7 @@ internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDis
         [EnumeratorCancellation] CancellationToken stop
     )
     {
-        var servers = (await CallAsync(dispatcher, "getAllServers", stop))!["servers"]!
+        var servers = (await GetJsonOrNullAsync(dispatcher, "getAllServers", stop))!["servers"]!
             .AsArray()
             .Select(server => $"{server}")
             .Append(dispatcher)
@@ -32,16 +32,18 @@ internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDis
         {
             var controlServer = servers.First(candidate => candidate != server);
             var assignments = await Task.WhenAll(
-                Enumerable.Range(0, ConcurrentClients).Select(_ => CallAsync(dispatcher, "getServer", stop))
+                Enumerable
+                    .Range(0, ConcurrentClientCount)
+                    .Select(_ => GetJsonOrNullAsync(dispatcher, "getServer", stop))
             );
             var measurements = Task.WhenAll(
                 assignments.Select(response => MeasureLongestDowntimeAsync($"{response!["server"]}", stop))
             );
-            await SendControlCommandAsync(controlServer, $"kill/{server}", stop);
+            await SendKillOrStartCommandAsync(controlServer, $"kill/{server}", stop);
             yield return (server, (await measurements).Max());
-            await SendControlCommandAsync(controlServer, $"start/{server}", stop);
+            await SendKillOrStartCommandAsync(controlServer, $"start/{server}", stop);
             while (
-                await CallAsync(dispatcher, "getAllServers", stop) is not { } response
+                await GetJsonOrNullAsync(dispatcher, "getAllServers", stop) is not { } response
                 || response["servers"]!.AsArray().Count < servers.Count - 1
             )
             {
@@ -57,12 +59,13 @@ internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDis
         var (longest, startedAt, lastSuccessAt) = (TimeSpan.Zero, Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp());
         while (Stopwatch.GetElapsedTime(startedAt) < MeasurementDuration)
         {
-            server ??= $"{(await CallAsync(dispatcher, "getServer", stop))?["server"]}" is { Length: > 0 } found
+            server ??= $"{(await GetJsonOrNullAsync(dispatcher, "getServer", stop))?["server"]}"
+                is { Length: > 0 } found
                 ? found
                 : null;
             if (
                 server is null
-                || await CallAsync(server, $"incrementMedalTally/Gaul/Gold/{secret}", stop) is not { } response
+                || await GetJsonOrNullAsync(server, $"incrementMedalTally/Gaul/Gold/{secret}", stop) is not { } response
                 || $"{response["response"]}" != "success"
             )
             {
@@ -81,7 +84,7 @@ internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDis
             : longest; // It may never have gone on.
     }
 
-    private async Task<JsonNode?> CallAsync(string server, string request, CancellationToken stop)
+    private async Task<JsonNode?> GetJsonOrNullAsync(string server, string request, CancellationToken stop)
     {
         try
         {
@@ -96,7 +99,7 @@ internal sealed class FailoverBenchmark(string dispatcher, string secret) : IDis
         }
     }
 
-    private async Task SendControlCommandAsync(string server, string command, CancellationToken stop)
+    private async Task SendKillOrStartCommandAsync(string server, string command, CancellationToken stop)
     {
         using var response = await _http.PostAsync(new Uri($"http://{server}/server/{command}"), content: null, stop);
         response.EnsureSuccessStatusCode();

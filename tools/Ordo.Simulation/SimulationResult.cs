@@ -12,7 +12,7 @@ internal sealed class SimulationResult
         Counters = world.Counters;
         FaultCounts = world.FaultScheduler.CountsByKind;
         SimulatedTime = world.EventQueue.Now - default(Instant);
-        EventCount = world.EventQueue.ExecutedCount;
+        EventCount = world.EventQueue.ExecutedEventCount;
         ProfileSummary = $"{world.Profile.MemberCount} members, {world.Profile.FaultTheme.Name}";
     }
 
@@ -44,7 +44,7 @@ internal sealed class SimulationResult
     public static SimulationResult RunSeed(ulong seed, string? theme = null, TextWriter? trace = null)
     {
         var world = new SimulationWorld(seed, theme, trace);
-        var violation = InvariantViolationException.RunAndCatch(world.Run) ?? CheckMinimumCoverage(world);
+        var violation = InvariantViolationException.RunAndCaptureViolation(world.Run) ?? CheckMinimumCoverage(world);
         if (violation is not null)
         {
             trace?.WriteLine(violation);

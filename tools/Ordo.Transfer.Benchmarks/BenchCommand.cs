@@ -104,7 +104,7 @@ internal static class BenchCommand
         Directory.CreateDirectory(folder);
         try
         {
-            measure(new TransferBenchmark(folder, Console.Out, stop.Token));
+            measure(new TransferBenchmark(folder, Console.Out, stop.ShutdownToken));
             return 0;
         }
         catch (OperationCanceledException)

@@ -13,13 +13,13 @@ namespace Ordo.Transfer.Benchmarks;
 /// <summary>A receiver and a sender of ours in this process, each with its threads, over the loopback.</summary>
 internal sealed class InProcessTransfer : ITransferUnderTest
 {
-    private readonly string _directory;
+    private readonly string _receiveDirectory;
     private readonly bool _isStopAndWait;
-    private readonly TransferKey? _key;
-    private readonly int? _datagramSize;
-    private readonly UdpPort _udpPort;
+    private readonly PreSharedKey? _encryptionKey;
+    private readonly int? _fixedDatagramSize;
+    private readonly UdpSocket _receiverUdpPort;
     private readonly FileReceiver _receiver;
-    private readonly Thread _thread;
+    private readonly Thread _receiverThread;
 
     /// <summary>Starts the receiver.</summary>
     /// <param name="directory">Where files go.</param>
@@ -29,32 +29,37 @@ internal sealed class InProcessTransfer : ITransferUnderTest
     public InProcessTransfer(
         string directory,
         bool isStopAndWait = false,
-        TransferKey? key = null,
+        PreSharedKey? key = null,
         int? datagramSize = null
     )
     {
-        (_directory, _isStopAndWait, _key, _datagramSize) = (directory, isStopAndWait, key, datagramSize);
-        _udpPort = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
-        var inbox = Inbox.Open(new InboxOptions(directory) { Overwrite = true });
+        (_receiveDirectory, _isStopAndWait, _encryptionKey, _fixedDatagramSize) = (
+            directory,
+            isStopAndWait,
+            key,
+            datagramSize
+        );
+        _receiverUdpPort = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
+        var inbox = Inbox.OpenAndRemoveStaleFiles(new InboxOptions(directory) { Overwrite = true });
         var fast = new FastReceiver(
-            _udpPort,
+            _receiverUdpPort,
             inbox,
             new SilentReporter(),
             new FastReceiverOptions { EncryptionKey = key }
         );
         _receiver = new FileReceiver(
-            _udpPort,
+            _receiverUdpPort,
             inbox,
             new SilentReporter(),
             new StopAndWaitReceiverOptions { SupportsFastMode = true },
             fast
         );
-        _thread = new Thread(_receiver.Run);
-        _thread.Start();
+        _receiverThread = new Thread(_receiver.Run);
+        _receiverThread.Start();
     }
 
     /// <inheritdoc/>
-    public IPEndPoint ServerEndPoint => _udpPort.LocalEndPoint;
+    public IPEndPoint ServerEndPoint => _receiverUdpPort.LocalEndPoint;
 
     /// <inheritdoc/>
     public TransferMeasurement MeasureFileTransfer(
@@ -64,7 +69,7 @@ internal sealed class InProcessTransfer : ITransferUnderTest
         CancellationToken stop
     )
     {
-        using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+        using var port = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeoutSource.CancelAfter(timeLimit);
         using var wakeRegistration = timeoutSource.Token.Register(port.InterruptWait);
@@ -72,33 +77,39 @@ internal sealed class InProcessTransfer : ITransferUnderTest
         var startedAt = MonotonicClock.Now;
         var isDone = TrySendFile(port, file, to, reporter, timeoutSource.Token);
         var seconds = (MonotonicClock.Now - startedAt).TotalSeconds;
-        var receivedPath = Path.Combine(_directory, Path.GetFileName(file));
+        var receivedPath = Path.Combine(_receiveDirectory, Path.GetFileName(file));
         return isDone
             ? new TransferMeasurement(
                 new FileInfo(file).Length,
                 seconds,
                 FileComparer.HaveSameContent(file, receivedPath)
             )
-            : new TransferMeasurement(reporter.AckedBytes, seconds, IsComplete: false);
+            : new TransferMeasurement(reporter.AckedBytes, seconds, IsFileCompleteAndIntact: false);
     }
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _receiver.Stop();
-        _thread.Join();
+        _receiverThread.Join();
         _receiver.Dispose();
-        _udpPort.Dispose();
+        _receiverUdpPort.Dispose();
     }
 
-    private bool TrySendFile(UdpPort port, string file, IPEndPoint to, SilentReporter reporter, CancellationToken stop)
+    private bool TrySendFile(
+        UdpSocket port,
+        string file,
+        IPEndPoint to,
+        SilentReporter reporter,
+        CancellationToken stop
+    )
     {
         try
         {
             if (_isStopAndWait)
             {
                 using var source = SourceFile.Open(file);
-                return new StopAndWaitSendLoop(port, to.ToPeer(), reporter).Run(
+                return new StopAndWaitSendLoop(port, to.ToPeerEndPoint(), reporter).Run(
                         source,
                         Path.GetFileName(file),
                         supportsFastMode: false,
@@ -106,15 +117,15 @@ internal sealed class InProcessTransfer : ITransferUnderTest
                     ) == StopAndWaitSenderAction.Done;
             }
 
-            var options = new FastSendOptions(to.ToString()) { EncryptionKey = _key };
-            if (_datagramSize is { } size)
+            var options = new FastSendOptions(to.ToString()) { EncryptionKey = _encryptionKey };
+            if (_fixedDatagramSize is { } size)
             {
                 options = options with { CandidateDatagramSizes = [size] };
             }
 
             var loop = new FastSendLoop(
                 port,
-                to.ToPeer(),
+                to.ToPeerEndPoint(),
                 [new SendItem(file, Path.GetFileName(file))],
                 options,
                 reporter

@@ -8,7 +8,7 @@ namespace Ordo.Transfer.Benchmarks;
 /// </summary>
 internal static class RawUdpBaseline
 {
-    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MeasurementDuration = TimeSpan.FromSeconds(1);
 
     /// <summary>Measures.</summary>
     /// <param name="size">The bytes of a datagram.</param>
@@ -19,32 +19,32 @@ internal static class RawUdpBaseline
         using var sender = OpenPort(isBatched);
         using var receiver = OpenPort(isBatched);
         var stop = false;
-        var to = receiver.LocalEndPoint.ToPeer();
+        var to = receiver.LocalEndPoint.ToPeerEndPoint();
         var senderThread = new Thread(() =>
         {
             while (!Volatile.Read(ref stop))
             {
                 for (var i = 0; i < 64; i++)
                 {
-                    sender.GetSendBuffer(size, to)[0] = 1;
+                    sender.ReserveOutgoingDatagram(size, to)[0] = 1;
                 }
 
                 sender.Flush();
             }
         });
         senderThread.Start();
-        var bytes = ReceiveForDuration(receiver);
+        var bytes = ReceiveAndCountBytes(receiver);
         Volatile.Write(ref stop, value: true);
         senderThread.Join();
-        return bytes / Duration.TotalSeconds;
+        return bytes / MeasurementDuration.TotalSeconds;
     }
 
-    private static long ReceiveForDuration(UdpPort receiver)
+    private static long ReceiveAndCountBytes(UdpSocket receiver)
     {
         var bytes = 0L;
-        for (var deadline = MonotonicClock.Now + Duration; MonotonicClock.Now < deadline; )
+        for (var deadline = MonotonicClock.Now + MeasurementDuration; MonotonicClock.Now < deadline; )
         {
-            var count = receiver.Receive();
+            var count = receiver.ReceiveBatch();
             for (var i = 0; i < count; i++)
             {
                 bytes += receiver.GetReceivedDatagram(i, out _).Length;
@@ -59,9 +59,9 @@ internal static class RawUdpBaseline
         return bytes;
     }
 
-    private static UdpPort OpenPort(bool isBatched)
+    private static UdpSocket OpenPort(bool isBatched)
     {
         var endPoint = new IPEndPoint(IPAddress.Loopback, 0);
-        return isBatched ? UdpPort.Open(endPoint) : new PortableUdpPort(UdpPort.CreateBoundSocket(endPoint));
+        return isBatched ? UdpSocket.Open(endPoint) : new PortableUdpSocket(UdpSocket.CreateBoundSocket(endPoint));
     }
 }

@@ -23,16 +23,22 @@ internal sealed class SilentReporter : ISenderReporter, IReceiverReporter
     /// <inheritdoc/>
     public void OnStopAndWaitSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     ) { }
 
     /// <inheritdoc/>
-    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) { }
+    public void OnFileStored(PeerEndPoint from, string requestedName, string name, long size, bool isFastMode) { }
 
     /// <inheritdoc/>
-    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason) { }
+    public void OnFileFailed(
+        FileFailureKind kind,
+        PeerEndPoint from,
+        string requestedName,
+        long size,
+        string reason
+    ) { }
 
     /// <inheritdoc/>
     public void Warn(string line) { }

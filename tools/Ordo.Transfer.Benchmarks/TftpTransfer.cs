@@ -11,14 +11,14 @@ namespace Ordo.Transfer.Benchmarks;
 /// </summary>
 internal sealed class TftpTransfer : ITransferUnderTest
 {
-    private readonly string _directory;
+    private readonly string _receiveDirectory;
     private readonly Process _serverProcess;
 
     /// <summary>Starts its server.</summary>
     /// <exception cref="CommandException">It is not installed.</exception>
     public TftpTransfer(string directory)
     {
-        _directory = directory;
+        _receiveDirectory = directory;
         ServerEndPoint = FindFreeEndPoint();
 
         // Its server drops its rights, and has to write all the same.
@@ -53,7 +53,7 @@ internal sealed class TftpTransfer : ITransferUnderTest
     )
     {
         var name = Path.GetFileName(file);
-        var receivedPath = Path.Combine(_directory, name);
+        var receivedPath = Path.Combine(_receiveDirectory, name);
         File.Delete(receivedPath);
         var startedAt = MonotonicClock.Now;
         using var client = StartProcess(

@@ -8,13 +8,13 @@ internal static class ThroughputChart
 {
     private const int LeftMargin = 78;
     private const int TopMargin = 46;
-    private const int GroupWidth = 58;
+    private const int BarGroupWidth = 58;
     private const int BarWidth = 15;
     private const int PlotHeight = 300;
     private const int MinAxisExponent = 1;
     private const int MaxAxisExponent = 9;
 
-    private static readonly (string Name, string Color)[] Series =
+    private static readonly (string Name, string Color)[] SeriesNamesAndColors =
     [
         ("fast mode", "#2458a6"),
         ("classic, stop and wait", "#c9772b"),
@@ -24,7 +24,7 @@ internal static class ThroughputChart
     /// <summary>Draws it.</summary>
     public static string RenderSvg(IReadOnlyList<NetworkBenchmarkResult> results)
     {
-        var width = LeftMargin + (results.Count * GroupWidth) + 20;
+        var width = LeftMargin + (results.Count * BarGroupWidth) + 20;
         var svg = new StringBuilder();
         svg.AppendLine(
             CultureInfo.InvariantCulture,
@@ -35,7 +35,7 @@ internal static class ThroughputChart
         DrawAxis(svg, width);
         for (var i = 0; i < results.Count; i++)
         {
-            DrawGroup(svg, results[i], LeftMargin + (i * GroupWidth));
+            DrawBarGroup(svg, results[i], LeftMargin + (i * BarGroupWidth));
         }
 
         svg.AppendLine("</svg>");
@@ -44,11 +44,11 @@ internal static class ThroughputChart
 
     private static void DrawLegend(StringBuilder svg)
     {
-        for (var i = 0; i < Series.Length; i++)
+        for (var i = 0; i < SeriesNamesAndColors.Length; i++)
         {
             svg.AppendLine(
                 CultureInfo.InvariantCulture,
-                $"""<rect x="{LeftMargin + (i * 190)}" y="14" width="12" height="12" fill="{Series[i].Color}"/><text x="{LeftMargin + 18 + (i * 190)}" y="24">{Series[i].Name}</text>"""
+                $"""<rect x="{LeftMargin + (i * 190)}" y="14" width="12" height="12" fill="{SeriesNamesAndColors[i].Color}"/><text x="{LeftMargin + 18 + (i * 190)}" y="24">{SeriesNamesAndColors[i].Name}</text>"""
             );
         }
     }
@@ -69,7 +69,7 @@ internal static class ThroughputChart
         ];
         for (var exponent = MinAxisExponent; exponent <= MaxAxisExponent; exponent++)
         {
-            var y = RateToY(Math.Pow(10, exponent));
+            var y = ThroughputToPixelY(Math.Pow(10, exponent));
             svg.AppendLine(
                 CultureInfo.InvariantCulture,
                 $"""<line x1="{LeftMargin}" x2="{width - 10}" y1="{y:0.#}" y2="{y:0.#}" stroke="#ddd"/><text x="{LeftMargin - 6}" y="{y + 4:0.#}" text-anchor="end">{labels[exponent - MinAxisExponent]}</text>"""
@@ -77,7 +77,7 @@ internal static class ThroughputChart
         }
     }
 
-    private static void DrawGroup(StringBuilder svg, NetworkBenchmarkResult result, int x)
+    private static void DrawBarGroup(StringBuilder svg, NetworkBenchmarkResult result, int x)
     {
         TransferMeasurement?[] bars =
         [
@@ -89,22 +89,22 @@ internal static class ThroughputChart
         {
             if (bars[i] is { TransferredBytes: > 0 } measurement)
             {
-                var y = RateToY(measurement.BytesPerSecond);
+                var y = ThroughputToPixelY(measurement.BytesPerSecond);
                 svg.AppendLine(
                     CultureInfo.InvariantCulture,
-                    $"""<rect x="{x + 5 + (i * BarWidth)}" y="{y:0.#}" width="{BarWidth - 1}" height="{TopMargin + PlotHeight - y:0.#}" fill="{Series[i].Color}"/>"""
+                    $"""<rect x="{x + 5 + (i * BarWidth)}" y="{y:0.#}" width="{BarWidth - 1}" height="{TopMargin + PlotHeight - y:0.#}" fill="{SeriesNamesAndColors[i].Color}"/>"""
                 );
             }
         }
 
-        var middle = x + (GroupWidth / 2);
+        var middle = x + (BarGroupWidth / 2);
         svg.AppendLine(
             CultureInfo.InvariantCulture,
             $"""<text x="{middle}" y="{TopMargin + PlotHeight + 18}" text-anchor="middle">{result.LossPercent} %</text><text x="{middle}" y="{TopMargin + PlotHeight + 34}" text-anchor="middle">{result.RoundTripMs} ms</text>"""
         );
     }
 
-    private static double RateToY(double rate) =>
+    private static double ThroughputToPixelY(double rate) =>
         TopMargin
         + (
             PlotHeight

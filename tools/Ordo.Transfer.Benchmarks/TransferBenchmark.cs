@@ -28,23 +28,23 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     /// <summary>
     /// The best of these counts: what else the machine does slows one down, and nothing makes one faster than it is.
     /// </summary>
-    private const int Rounds = 3;
+    private const int RoundCount = 3;
 
     /// <summary>The fast mode is to bring the whole file through every network.</summary>
     private static readonly TimeSpan FastModeTimeLimit = TimeSpan.FromMinutes(2);
 
     private static readonly double[] LossRates = [0, 0.01, 0.05, 0.2];
-    private static readonly int[] RoundTripsMs = [0, 20, 100];
+    private static readonly int[] RoundTripTimesMs = [0, 20, 100];
 
     /// <summary>Over the loopback, beside what UDP alone carries there in the same datagrams.</summary>
     /// <param name="size">The bytes of the file.</param>
     public void MeasureLoopback(long size)
     {
         var file = CreateRandomFile("loopback", size);
-        var key = new TransferKey(RandomNumberGenerator.GetBytes(32));
+        var key = new PreSharedKey(RandomNumberGenerator.GetBytes(32));
         WriteTableRow("over the loopback", "datagram", "MB/s", "of raw UDP", "of batched raw UDP");
         WriteTableRow("---", "---:", "---:", "---:", "---:");
-        foreach (var datagramSize in (int[])[EthernetDatagramSize, 8_952, Udp.UdpPort.MaxDatagramSize])
+        foreach (var datagramSize in (int[])[EthernetDatagramSize, 8_952, Udp.UdpSocket.MaxDatagramSize])
         {
             var plain = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: false);
             var batched = RawUdpBaseline.MeasureThroughput(datagramSize, isBatched: true);
@@ -56,7 +56,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
                 "",
                 "1.00"
             );
-            foreach (var (name, secret) in ((string, TransferKey?)[])[("fast", null), ("fast, with a key", key)])
+            foreach (var (name, secret) in ((string, PreSharedKey?)[])[("fast", null), ("fast, with a key", key)])
             {
                 using var transfer = new InProcessTransfer(
                     CreateFolder("there"),
@@ -113,10 +113,10 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         WriteTableRow("---:", "---:", "---:", "---", "---:", "---", "---:", "---", "---:");
 
         // Warm-up: the first 50 MB transfers of a process take twice as long, until their code is fully compiled.
-        _ = MeasureFastMode(file, CreateRelayOptionsFactory(loss: 0, roundTripMs: 0));
+        _ = MeasureBestFastModeTransfer(file, CreateRelayOptionsFactory(loss: 0, roundTripMs: 0));
         foreach (var loss in LossRates)
         {
-            foreach (var roundTripMs in RoundTripsMs)
+            foreach (var roundTripMs in RoundTripTimesMs)
             {
                 results.Add(MeasureSimulatedNetwork(file, timeLimit, includeTftp, loss, roundTripMs));
             }
@@ -134,7 +134,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         using var relay = new RelayThread(
             new RelayOptions(AnyLoopbackEndPoint, transfer.ServerEndPoint)
             {
-                BytesPerSecond = Rate,
+                RateLimitBytesPerSecond = Rate,
                 OneWayDelay = TimeSpan.FromMilliseconds(10),
                 MaxQueueDelay = TimeSpan.FromMilliseconds(20),
             }
@@ -178,25 +178,25 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     )
     {
         var createRelayOptions = CreateRelayOptionsFactory(loss, roundTripMs);
-        var fast = MeasureFastMode(file, createRelayOptions);
-        var stopAndWait = MeasureThroughRelay(
+        var fast = MeasureBestFastModeTransfer(file, createRelayOptions);
+        var stopAndWait = MeasureThroughRelayAndDispose(
             createRelayOptions,
             new InProcessTransfer(CreateFolder("there"), isStopAndWait: true),
             file,
             timeLimit
         );
         TransferMeasurement? tftp = includeTftp
-            ? MeasureThroughRelay(createRelayOptions, new TftpTransfer(CreateFolder("tftp")), file, timeLimit)
+            ? MeasureThroughRelayAndDispose(createRelayOptions, new TftpTransfer(CreateFolder("tftp")), file, timeLimit)
             : null;
         WriteTableRow(
             string.Create(CultureInfo.InvariantCulture, $"{loss * 100:0} %"),
             FormatNumber(roundTripMs),
             FormatMegabytesPerSecond(fast.BytesPerSecond),
-            FormatIsComplete(fast),
+            FormatIsCompleteAsYesNo(fast),
             FormatKilobytesPerSecond(stopAndWait.BytesPerSecond),
-            FormatIsComplete(stopAndWait),
+            FormatIsCompleteAsYesNo(stopAndWait),
             tftp is { } rateResult ? FormatKilobytesPerSecond(rateResult.BytesPerSecond) : "",
-            tftp is { } completionResult ? FormatIsComplete(completionResult) : "",
+            tftp is { } completionResult ? FormatIsCompleteAsYesNo(completionResult) : "",
             tftp is { TransferredBytes: > 0 } ratioResult
                 ? string.Create(CultureInfo.InvariantCulture, $"{fast.BytesPerSecond / ratioResult.BytesPerSecond:0}")
                 : ""
@@ -213,12 +213,15 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
         };
 
     /// <summary>The best rate; whole only when each of them was.</summary>
-    private TransferMeasurement MeasureFastMode(string file, Func<IPEndPoint, RelayOptions> createRelayOptions)
+    private TransferMeasurement MeasureBestFastModeTransfer(
+        string file,
+        Func<IPEndPoint, RelayOptions> createRelayOptions
+    )
     {
         var rounds = Enumerable
-            .Range(0, Rounds)
+            .Range(0, RoundCount)
             .Select(_ =>
-                MeasureThroughRelay(
+                MeasureThroughRelayAndDispose(
                     createRelayOptions,
                     new InProcessTransfer(CreateFolder("there")),
                     file,
@@ -228,11 +231,11 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
             .ToList();
         return rounds.MaxBy(round => round.BytesPerSecond) with
         {
-            IsComplete = rounds.TrueForAll(round => round.IsComplete),
+            IsFileCompleteAndIntact = rounds.TrueForAll(round => round.IsFileCompleteAndIntact),
         };
     }
 
-    private TransferMeasurement MeasureThroughRelay(
+    private TransferMeasurement MeasureThroughRelayAndDispose(
         Func<IPEndPoint, RelayOptions> createRelayOptions,
         ITransferUnderTest transfer,
         string file,
@@ -251,7 +254,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
     private double MeasureBestRate(InProcessTransfer transfer, string file)
     {
         var best = 0.0;
-        for (var round = 0; round < Rounds; round++)
+        for (var round = 0; round < RoundCount; round++)
         {
             var measurement = transfer.MeasureFileTransfer(
                 file,
@@ -260,7 +263,7 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
                 stop
             );
             stop.ThrowIfCancellationRequested();
-            if (!measurement.IsComplete)
+            if (!measurement.IsFileCompleteAndIntact)
             {
                 throw new InvalidDataException("A file arrived otherwise than it was sent.");
             }
@@ -303,5 +306,6 @@ internal sealed class TransferBenchmark(string folder, TextWriter output, Cancel
 
     private static string FormatRatio(double ratio) => ratio.ToString("0.00", CultureInfo.InvariantCulture);
 
-    private static string FormatIsComplete(TransferMeasurement measurement) => measurement.IsComplete ? "yes" : "no";
+    private static string FormatIsCompleteAsYesNo(TransferMeasurement measurement) =>
+        measurement.IsFileCompleteAndIntact ? "yes" : "no";
 }

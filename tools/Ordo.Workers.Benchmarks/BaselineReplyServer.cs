@@ -8,19 +8,23 @@ namespace Ordo.Workers.Benchmarks;
 /// </summary>
 internal sealed class BaselineReplyServer : IDisposable
 {
-    private static readonly byte[] Acknowledgment = MessageText.Encode(MessageText.Acknowledgment);
+    private static readonly byte[] AcknowledgmentBytes = MessageText.Encode(MessageText.Acknowledgment);
 
     private readonly ZmqContext _context = new();
-    private readonly Thread _thread;
+    private readonly Thread _replyLoopThread;
 
     /// <summary>Starts it on a free port of this machine.</summary>
     public BaselineReplyServer()
     {
         var socket = new ZmqSocket(_context, ZmqSocketType.Reply);
         socket.Bind("tcp://127.0.0.1:*");
-        Endpoint = socket.GetLastEndpoint();
-        _thread = new Thread(() => RunReplyLoop(socket)) { IsBackground = true, Name = "baseline reply server" };
-        _thread.Start();
+        Endpoint = socket.GetBoundEndpoint();
+        _replyLoopThread = new Thread(() => RunReplyLoop(socket))
+        {
+            IsBackground = true,
+            Name = "baseline reply server",
+        };
+        _replyLoopThread.Start();
     }
 
     /// <summary>Where it listens.</summary>
@@ -36,7 +40,7 @@ internal sealed class BaselineReplyServer : IDisposable
             stopSocket.Receive();
         }
 
-        _thread.Join();
+        _replyLoopThread.Join();
         _context.Dispose();
     }
 
@@ -49,7 +53,7 @@ internal sealed class BaselineReplyServer : IDisposable
             do
             {
                 isLast = socket.Receive() is [[]];
-                socket.Send(Acknowledgment);
+                socket.Send(AcknowledgmentBytes);
             } while (!isLast);
 
             socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs); // The last acknowledgement is still on its way.

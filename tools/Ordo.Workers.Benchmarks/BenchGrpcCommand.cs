@@ -49,7 +49,7 @@ internal static class BenchGrpcCommand
                     parseResult.GetValue(seconds) ?? DefaultDuration,
                     parseResult.GetValue(json),
                     parseResult.InvocationConfiguration.Output,
-                    shutdown.Token
+                    shutdown.ShutdownToken
                 );
             }
         );

@@ -10,7 +10,7 @@ namespace Ordo.Workers.Benchmarks;
 /// </summary>
 internal static class BenchTcpCommand
 {
-    private const int DefaultConnections = 64;
+    private const int DefaultConnectionCount = 64;
     private const int DefaultPipelineDepth = 64;
 
     /// <summary>Builds the verb.</summary>
@@ -18,7 +18,7 @@ internal static class BenchTcpCommand
     {
         var connections = CliOptions.IntegerOption(
             "--connections",
-            $"How many clients ask at once. Default {DefaultConnections}.",
+            $"How many clients ask at once. Default {DefaultConnectionCount}.",
             1,
             TcpLoadGenerator.MaxConnections
         );
@@ -52,7 +52,7 @@ internal static class BenchTcpCommand
             (parseResult, _) =>
                 RunAsync(
                     new TcpLoadGenerator(
-                        (int)(parseResult.GetValue(connections) ?? DefaultConnections),
+                        (int)(parseResult.GetValue(connections) ?? DefaultConnectionCount),
                         (int)(parseResult.GetValue(depth) ?? DefaultPipelineDepth),
                         parseResult.GetValue(seconds) ?? TimeSpan.FromSeconds(3)
                     ),
@@ -71,8 +71,8 @@ internal static class BenchTcpCommand
         try
         {
             perSecond = server is null
-                ? await load.RunInProcessAsync(shutdown.Token)
-                : await load.RunAsync(server, shutdown.Token);
+                ? await load.RunAgainstInProcessServerAsync(shutdown.ShutdownToken)
+                : await load.RunAsync(server, shutdown.ShutdownToken);
         }
         catch (SocketException failure) when (failure.SocketErrorCode == SocketError.ConnectionRefused)
         {

@@ -13,7 +13,7 @@ internal static class BenchZmqCommand
     /// <summary>
     /// How often both are measured, in turns: the best of each counts, as the machine does other things, too.
     /// </summary>
-    private const int Rounds = 15;
+    private const int RoundCount = 15;
 
     /// <summary>Builds the verb.</summary>
     public static CliCommand Create()
@@ -45,7 +45,7 @@ internal static class BenchZmqCommand
     private static async Task<int> RunAsync(TimeSpan duration, bool isJson)
     {
         LibzmqLoader.EnsureLoaded();
-        var (baseline, broker) = await Task.Run(() => MeasureAsync(duration / Rounds));
+        var (baseline, broker) = await Task.Run(() => MeasureBaselineAndBrokerRatesAsync(duration / RoundCount));
         if (isJson)
         {
             Console.Out.WriteLine(
@@ -61,19 +61,24 @@ internal static class BenchZmqCommand
     }
 
     /// <summary>The best of all rounds, for each.</summary>
-    private static async Task<(double BaselineRate, double BrokerRate)> MeasureAsync(TimeSpan roundDuration)
+    private static async Task<(double BaselineRate, double BrokerRate)> MeasureBaselineAndBrokerRatesAsync(
+        TimeSpan roundDuration
+    )
     {
         await using var printer = new LinePrinter(TextWriter.Null);
         using var baselineServer = new BaselineReplyServer();
-        using var brokerServer = new InProcessBroker(printer.Print);
+        using var brokerServer = new InProcessBroker(printer.EnqueueLine);
         var (baseline, broker) = (0.0, 0.0);
-        for (var count = 0; count < Rounds; count++)
+        for (var count = 0; count < RoundCount; count++)
         {
             baseline = Math.Max(
                 baseline,
                 ZmqRoundTripBenchmark.MeasureThroughput(baselineServer.Endpoint, roundDuration)
             );
-            broker = Math.Max(broker, ZmqRoundTripBenchmark.MeasureThroughput(brokerServer.Endpoint, roundDuration));
+            broker = Math.Max(
+                broker,
+                ZmqRoundTripBenchmark.MeasureThroughput(brokerServer.ClientInputEndpoint, roundDuration)
+            );
         }
 
         return (baseline, broker);

@@ -12,10 +12,10 @@ internal static class GrpcLoadGenerator
     /// <summary>
     /// A step through the numbers that leads to all of them, in no order: 2^32 divided by the golden ratio, odd.
     /// </summary>
-    private const uint NumberStride = 2654435769;
+    private const uint RequestNumberStride = 2654435769;
 
     /// <summary>Of so many answers one is compared with its number.</summary>
-    private const int ResponsesPerVerification = 1024;
+    private const int VerifyEveryNthResponse = 1024;
 
     /// <summary>Asks for a time.</summary>
     /// <param name="server">Who is asked.</param>
@@ -32,9 +32,9 @@ internal static class GrpcLoadGenerator
         var sendTask = Task.Run(() => SendRequestsAsync(call.RequestStream, stopSending.Token), CancellationToken.None);
         try
         {
-            var startIndex = await CountResponsesAsync(call.ResponseStream, 0, warmUp);
+            var startIndex = await ReadAndCountResponsesAsync(call.ResponseStream, 0, warmUp);
             var clock = Stopwatch.StartNew();
-            var endIndex = await CountResponsesAsync(call.ResponseStream, startIndex, duration);
+            var endIndex = await ReadAndCountResponsesAsync(call.ResponseStream, startIndex, duration);
             return (endIndex - startIndex) / clock.Elapsed.TotalSeconds;
         }
         finally
@@ -45,7 +45,7 @@ internal static class GrpcLoadGenerator
         }
     }
 
-    private static int GetNumberAt(long index) => (int)(unchecked((uint)index * NumberStride) >> 1);
+    private static int GetNumberForRequestIndex(long index) => (int)(unchecked((uint)index * RequestNumberStride) >> 1);
 
     private static async Task SendRequestsAsync(
         IClientStreamWriter<isprime_input> requests,
@@ -58,7 +58,7 @@ internal static class GrpcLoadGenerator
         {
             for (long index = 0; !stopSending.IsCancellationRequested; index++)
             {
-                request.Num = GetNumberAt(index);
+                request.Num = GetNumberForRequestIndex(index);
                 await requests.WriteAsync(request, CancellationToken.None);
             }
         }
@@ -68,7 +68,7 @@ internal static class GrpcLoadGenerator
         }
     }
 
-    private static async Task<long> CountResponsesAsync(
+    private static async Task<long> ReadAndCountResponsesAsync(
         IAsyncStreamReader<isprime_output> responses,
         long index,
         TimeSpan duration
@@ -82,26 +82,26 @@ internal static class GrpcLoadGenerator
                 throw new RpcException(new Status(StatusCode.Unavailable, "the server has ended the stream"));
             }
 
-            VerifyResponse(responses.Current.Text, index);
+            VerifyResponseIfSampled(responses.Current.Text, index);
         }
 
         return index;
     }
 
-    private static void VerifyResponse(string response, long index)
+    private static void VerifyResponseIfSampled(string response, long index)
     {
-        if (index % ResponsesPerVerification != 0)
+        if (index % VerifyEveryNthResponse != 0)
         {
             return;
         }
 
-        var expected = string.Create(CultureInfo.InvariantCulture, $"{GetNumberAt(index)} is ");
+        var expected = string.Create(CultureInfo.InvariantCulture, $"{GetNumberForRequestIndex(index)} is ");
         if (!response.StartsWith(expected, StringComparison.Ordinal))
         {
             throw new RpcException(
                 new Status(
                     StatusCode.DataLoss,
-                    $"number {index} was {GetNumberAt(index)}, and the answer is '{response}'"
+                    $"number {index} was {GetNumberForRequestIndex(index)}, and the answer is '{response}'"
                 )
             );
         }

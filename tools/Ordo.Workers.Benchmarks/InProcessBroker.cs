@@ -8,7 +8,7 @@ namespace Ordo.Workers.Benchmarks;
 internal sealed class InProcessBroker : IDisposable
 {
     private readonly BrokerHost _broker;
-    private readonly Thread _thread;
+    private readonly Thread _brokerThread;
 
     /// <summary>Starts it.</summary>
     /// <param name="print">Takes the lines of its console.</param>
@@ -20,18 +20,18 @@ internal sealed class InProcessBroker : IDisposable
             print,
             TimeProvider.System
         );
-        _thread = new Thread(_broker.Run) { IsBackground = true, Name = "broker" };
-        _thread.Start();
+        _brokerThread = new Thread(_broker.Run) { IsBackground = true, Name = "broker" };
+        _brokerThread.Start();
     }
 
     /// <summary>Where it takes lines.</summary>
-    public string Endpoint => _broker.ClientInputEndpoint;
+    public string ClientInputEndpoint => _broker.ClientRequestEndpoint;
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _broker.Stop();
-        _thread.Join();
+        _brokerThread.Join();
         _broker.Dispose();
     }
 }

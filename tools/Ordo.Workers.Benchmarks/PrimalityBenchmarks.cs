@@ -14,22 +14,22 @@ public class PrimalityBenchmarks
     private const int SampleCount = 1024;
     private const int SampleCount128Bit = 16;
 
-    private ulong[] _random32 = [];
-    private ulong[] _primes32 = [];
-    private ulong[] _random64 = [];
-    private ulong[] _primes64 = [];
-    private BigInteger[] _primes128 = [];
+    private ulong[] _random32BitNumbers = [];
+    private ulong[] _primes32Bit = [];
+    private ulong[] _random64BitNumbers = [];
+    private ulong[] _primes64Bit = [];
+    private BigInteger[] _primes128Bit = [];
 
     /// <summary>Draws the numbers; the same ones in each run.</summary>
     [GlobalSetup]
     public void GenerateInputs()
     {
         var random = new SeededRandom(1);
-        _random32 = GenerateNumbers(() => random.NextUInt64() >> 32);
-        _primes32 = GenerateNumbers(() => FindPrimeNear(random.NextUInt64() >> 32));
-        _random64 = GenerateNumbers(random.NextUInt64);
-        _primes64 = GenerateNumbers(() => FindPrimeNear(random.NextUInt64() | (1UL << 63)));
-        _primes128 =
+        _random32BitNumbers = GenerateNumbers(() => random.NextUInt64() >> 32);
+        _primes32Bit = GenerateNumbers(() => FindPrimeNear(random.NextUInt64() >> 32));
+        _random64BitNumbers = GenerateNumbers(random.NextUInt64);
+        _primes64Bit = GenerateNumbers(() => FindPrimeNear(random.NextUInt64() | (1UL << 63)));
+        _primes128Bit =
         [
             .. Enumerable
                 .Range(0, SampleCount128Bit)
@@ -38,22 +38,22 @@ public class PrimalityBenchmarks
     }
 
     [Benchmark(Description = "any number of 32 bit", OperationsPerInvoke = SampleCount)]
-    public int Random32Bit() => CountPrimes(_random32);
+    public int Random32Bit() => CountPrimes(_random32BitNumbers);
 
     [Benchmark(Description = "primes of 32 bit", OperationsPerInvoke = SampleCount)]
-    public int Primes32Bit() => CountPrimes(_primes32);
+    public int Primes32Bit() => CountPrimes(_primes32Bit);
 
     [Benchmark(Description = "any number of 64 bit", OperationsPerInvoke = SampleCount)]
-    public int Random64Bit() => CountPrimes(_random64);
+    public int Random64Bit() => CountPrimes(_random64BitNumbers);
 
     [Benchmark(Description = "primes of 64 bit", OperationsPerInvoke = SampleCount)]
-    public int Primes64Bit() => CountPrimes(_primes64);
+    public int Primes64Bit() => CountPrimes(_primes64Bit);
 
     [Benchmark(Description = "primes of 128 bit (Baillie-PSW)", OperationsPerInvoke = SampleCount128Bit)]
     public int Primes128Bit()
     {
         var primes = 0;
-        foreach (var number in _primes128)
+        foreach (var number in _primes128Bit)
         {
             primes += Primality.IsPrime(number) ? 1 : 0;
         }

@@ -12,7 +12,7 @@ internal sealed class TcpLoadBatches
     /// <summary>Enough that no two neighbours are alike.</summary>
     private const int BatchCount = 64;
 
-    private readonly List<(byte[] RequestBytes, byte[] ResponseBytes)> _batches;
+    private readonly List<(byte[] RequestBytes, byte[] ExpectedResponseBytes)> _batches;
 
     /// <summary>Draws the numbers of 31 bit; the same ones in each run.</summary>
     /// <param name="batchSize">How many numbers a batch has.</param>
@@ -32,12 +32,12 @@ internal sealed class TcpLoadBatches
     public int BatchSize { get; }
 
     /// <summary>The most bytes that answer a batch.</summary>
-    public int MaxResponseBytes => _batches.Max(batch => batch.ResponseBytes.Length);
+    public int MaxBatchResponseLength => _batches.Max(batch => batch.ExpectedResponseBytes.Length);
 
     /// <summary>The batch of a round; they come again and again.</summary>
-    public (byte[] RequestBytes, byte[] ResponseBytes) this[int round] => _batches[round % BatchCount];
+    public (byte[] RequestBytes, byte[] ExpectedResponseBytes) this[int round] => _batches[round % BatchCount];
 
-    private static (byte[] RequestBytes, byte[] ResponseBytes) CreateBatch(IReadOnlyList<int> numbers) =>
+    private static (byte[] RequestBytes, byte[] ExpectedResponseBytes) CreateBatch(IReadOnlyList<int> numbers) =>
         (
             Encoding.ASCII.GetBytes(string.Concat(numbers.Select(number => $"{number}\n"))),
             Encoding.ASCII.GetBytes(

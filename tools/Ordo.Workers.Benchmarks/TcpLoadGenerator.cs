@@ -25,13 +25,13 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
 
     /// <summary>Measures a server in this process that has a worker for each client.</summary>
     /// <returns>Answers a second.</returns>
-    public async Task<double> RunInProcessAsync(CancellationToken stop)
+    public async Task<double> RunAgainstInProcessServerAsync(CancellationToken stop)
     {
         var options = new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
         {
             WorkerCount = Math.Max(ConnectionCount, PrimeServerOptions.MinWorkers),
         };
-        using var server = PrimeServer.Listen(options, static _ => { });
+        using var server = PrimeServer.CreateAndListen(options, static _ => { });
         using var stopServer = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var serverTask = RunOnThread(() => server.Run(stopServer.Token));
         try
@@ -94,7 +94,7 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
     /// <returns>How many answers it had.</returns>
     private static long RunClient(Socket client, TcpLoadBatches batches, CancellationToken stop)
     {
-        var received = new byte[batches.MaxResponseBytes];
+        var received = new byte[batches.MaxBatchResponseLength];
         long responseCount = 0;
         var round = 0;
         do
@@ -103,7 +103,7 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
             client.Send(numbers);
             for (var length = 0; length < expected.Length; )
             {
-                var bytesRead = ReceiveResponses(client, received.AsSpan(length, expected.Length - length));
+                var bytesRead = ReceiveResponseBytes(client, received.AsSpan(length, expected.Length - length));
                 length += bytesRead > 0 ? bytesRead : throw new IOException("the server closed the connection.");
             }
 
@@ -115,7 +115,7 @@ internal sealed record TcpLoadGenerator(int ConnectionCount, int PipelineDepth, 
         return responseCount;
     }
 
-    private static int ReceiveResponses(Socket client, Span<byte> buffer)
+    private static int ReceiveResponseBytes(Socket client, Span<byte> buffer)
     {
         try
         {

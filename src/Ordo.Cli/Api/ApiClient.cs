@@ -13,7 +13,7 @@ internal sealed record ApiTimeouts(
     TimeSpan Total,
     TimeSpan TotalIfConnectionsRefused,
     TimeSpan PerAttempt,
-    TimeSpan RetryDelay
+    TimeSpan DelayBetweenRetryRounds
 )
 {
     // A member without a leader or a majority says so after 5 s: one answer may take a little longer, and the whole two
@@ -31,7 +31,7 @@ internal sealed record ApiTimeouts(
 /// <remarks>
 /// One that was not done goes to the next member; one of unknown outcome only when that is harmless (PROMISES 15).
 /// </remarks>
-internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? timeouts = null)
+internal sealed class ApiClient(IReadOnlyList<ApiServerAddress> servers, ApiTimeouts? timeouts = null)
 {
     public const string InvalidResponseMessage =
         "The answer is not the JSON of an ordo member; see that --server names its API port.";
@@ -44,7 +44,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
     /// <summary>
     /// Sends a request that takes effect once, under its key or a new one, which the user is told when it is needed.
     /// </summary>
-    public JsonElement SendIdempotent(ApiRequest request, out string key)
+    public JsonElement SendWithIdempotencyKey(ApiRequest request, out string key)
     {
         key = request.IdempotencyKey ?? ApiRequest.NewIdempotencyKey();
         try
@@ -112,7 +112,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
             attempts.Add(server, outcome, outcome.Response is null ? null : GetErrorMessage(outcome.Response));
             var isEndOfRound = (attempt + 1) % servers.Count == 0;
             if (
-                (outcome is { Response: null, WasSent: true } && !request.IsIdempotent)
+                (outcome is { Response: null, WasRequestSent: true } && !request.IsIdempotent)
                 || ShouldStopRetrying(attempts, Stopwatch.GetElapsedTime(startedAt), isEndOfRound)
             )
             {
@@ -121,7 +121,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
 
             if (isEndOfRound)
             {
-                Thread.Sleep(_timeouts.RetryDelay);
+                Thread.Sleep(_timeouts.DelayBetweenRetryRounds);
             }
         }
     }
@@ -129,14 +129,14 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
     private bool ShouldStopRetrying(RequestAttemptHistory attempts, TimeSpan elapsed, bool isEndOfRound)
     {
         // Who has a reason to tell begins no round without time to see an answer: it would then know less than before.
-        var shouldSkipNextRound = attempts.AllConnectionsRefused
+        var shouldSkipNextRound = attempts.AllConnectionAttemptsFailed
             ? elapsed >= _timeouts.TotalIfConnectionsRefused
             : attempts.HasServerError && _timeouts.Total - elapsed < _timeouts.PerAttempt;
         return elapsed >= _timeouts.Total
             || (isEndOfRound && (shouldSkipNextRound || attempts.AllCertificatesUntrusted));
     }
 
-    private HttpExchangeOutcome SendAttempt(ApiServer server, ApiRequest request, TimeSpan remaining)
+    private HttpExchangeOutcome SendAttempt(ApiServerAddress server, ApiRequest request, TimeSpan remaining)
     {
         var timeout = request.IsIdempotent && _timeouts.PerAttempt < remaining ? _timeouts.PerAttempt : remaining;
         return HttpExchange.Send(server, request, timeout > TimeSpan.Zero ? timeout : TimeSpan.FromMilliseconds(1));
@@ -148,7 +148,7 @@ internal sealed class ApiClient(IReadOnlyList<ApiServer> servers, ApiTimeouts? t
         try
         {
             using var problem = JsonDocument.Parse(response.Body);
-            return problem.RootElement.GetDisplayText("code");
+            return problem.RootElement.GetPropertyDisplayText("code");
         }
         catch (JsonException)
         {

@@ -22,7 +22,7 @@ internal static class Downloader
     /// <exception cref="CommandException">No server gave one; the line says why.</exception>
     /// <exception cref="IOException">It broke off, or the output takes nothing.</exception>
     public static async Task<string?> DownloadAsync(
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         string description,
         string path,
         string? mediaType,
@@ -31,9 +31,9 @@ internal static class Downloader
     )
     {
         using var handler = new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) };
-        handler.SslOptions.ClientCertificates = Credentials.GetCertificates();
+        handler.SslOptions.ClientCertificates = ClientCredentials.GetCertificates();
         using var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        client.DefaultRequestHeaders.Authorization = Credentials.Token is { Length: > 0 } token
+        client.DefaultRequestHeaders.Authorization = ClientCredentials.BearerToken is { Length: > 0 } token
             ? new AuthenticationHeaderValue("Bearer", token)
             : null;
         client.DefaultRequestHeaders.Accept.ParseAdd(mediaType ?? "*/*");
@@ -48,7 +48,7 @@ internal static class Downloader
                 );
                 if (response.IsSuccessStatusCode)
                 {
-                    await CopyAsync(response, output, stop);
+                    await CopyResponseBodyAsync(response, output, stop);
                     return response.Headers.TryGetValues(LogPositionHeader, out var position) ? position.First() : null;
                 }
 
@@ -87,11 +87,11 @@ internal static class Downloader
     /// Once some of it is written, no other member can help: what that one has may be of another moment.
     /// </summary>
     /// <exception cref="IOException">It broke off.</exception>
-    private static async Task CopyAsync(HttpResponseMessage response, Stream output, CancellationToken stop)
+    private static async Task CopyResponseBodyAsync(HttpResponseMessage response, Stream output, CancellationToken stop)
     {
         try
         {
-            await CopyAsync(await response.Content.ReadAsStreamAsync(stop), output, stop);
+            await CopyWithProgressAsync(await response.Content.ReadAsStreamAsync(stop), output, stop);
         }
         catch (Exception exception) when (exception is HttpRequestException or TimeoutException)
         {
@@ -99,7 +99,7 @@ internal static class Downloader
         }
     }
 
-    private static async Task CopyAsync(Stream input, Stream output, CancellationToken stop)
+    private static async Task CopyWithProgressAsync(Stream input, Stream output, CancellationToken stop)
     {
         using var progress = new ProgressLine();
         var buffer = new byte[BufferSize];

@@ -6,7 +6,7 @@ using System.Text;
 namespace Ordo.Cli.Api;
 
 /// <summary>What became of one request on one connection.</summary>
-internal readonly record struct HttpExchangeOutcome(ApiResponse? Response, bool WasSent, string Error);
+internal readonly record struct HttpExchangeOutcome(ApiResponse? Response, bool WasRequestSent, string ConnectionError);
 
 /// <summary>One request and its answer over a connection of their own, in HTTP/1.1.</summary>
 /// <remarks>
@@ -25,7 +25,7 @@ internal static class HttpExchange
 
     private const string TimeoutError = "did not answer in time";
 
-    public static HttpExchangeOutcome Send(ApiServer server, ApiRequest request, TimeSpan timeout)
+    public static HttpExchangeOutcome Send(ApiServerAddress server, ApiRequest request, TimeSpan timeout)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using var timeoutSource = new CancellationTokenSource(timeout < ConnectTimeout ? timeout : ConnectTimeout);
@@ -40,7 +40,7 @@ internal static class HttpExchange
             isConnected = true;
             timeoutSource.CancelAfter(timeout);
             stream.Write([.. BuildRequestHead(server, request), .. request.Body.Bytes.Span]);
-            return new HttpExchangeOutcome(HttpResponseParser.Read(stream), WasSent: true, "");
+            return new HttpExchangeOutcome(HttpResponseParser.Read(stream), WasRequestSent: true, "");
         }
         catch (Exception failure)
             when (failure is SocketException or IOException or ObjectDisposedException or AuthenticationException)
@@ -50,10 +50,10 @@ internal static class HttpExchange
         }
     }
 
-    private static Stream OpenStream(ApiServer server, Socket socket)
+    private static Stream OpenStream(ApiServerAddress server, Socket socket)
     {
         var networkStream = new NetworkStream(socket);
-        if (!server.IsSecure)
+        if (!server.UsesTls)
         {
             return networkStream;
         }
@@ -68,7 +68,7 @@ internal static class HttpExchange
         {
             sslStream.AuthenticateAsClient(
                 server.Host,
-                Credentials.GetCertificates(),
+                ClientCredentials.GetCertificates(),
                 checkCertificateRevocation: false
             );
         }
@@ -83,7 +83,7 @@ internal static class HttpExchange
     /// <summary>
     /// What keeps a server from taking a connection, in a few words behind its name; null when it takes one.
     /// </summary>
-    public static string? ProbeConnection(ApiServer server, TimeSpan timeout)
+    public static string? ProbeConnection(ApiServerAddress server, TimeSpan timeout)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         using var timeoutSource = new CancellationTokenSource(timeout);
@@ -99,12 +99,12 @@ internal static class HttpExchange
         }
     }
 
-    private static byte[] BuildRequestHead(ApiServer server, ApiRequest request)
+    private static byte[] BuildRequestHead(ApiServerAddress server, ApiRequest request)
     {
         var text = new StringBuilder(256);
         text.Append(request.Method).Append(' ').Append(request.Path).Append(" HTTP/1.1\r\n");
         text.Append("Host: ").Append(server).Append("\r\nConnection: close\r\nAccept: application/json\r\n");
-        if (Credentials.Token is { Length: > 0 } token)
+        if (ClientCredentials.BearerToken is { Length: > 0 } token)
         {
             text.Append("Authorization: Bearer ").Append(token).Append("\r\n");
         }

@@ -15,12 +15,12 @@ internal sealed class UnavailableException(string reason) : CommandException(rea
 internal sealed class RequestAttemptHistory(ApiRequest request)
 {
     /// <summary>What kept each server from answering when it was last asked.</summary>
-    private readonly Dictionary<ApiServer, string> _connectionErrors = [];
+    private readonly Dictionary<ApiServerAddress, string> _connectionErrors = [];
 
     private string? _lastServerError;
 
     /// <summary>Whether no server has taken the request up.</summary>
-    public bool AllConnectionsRefused { get; private set; } = true;
+    public bool AllConnectionAttemptsFailed { get; private set; } = true;
 
     /// <summary>Whether no server is trusted, which asking again does not mend.</summary>
     public bool AllCertificatesUntrusted =>
@@ -32,14 +32,15 @@ internal sealed class RequestAttemptHistory(ApiRequest request)
     public bool HasServerError => _lastServerError is not null;
 
     /// <param name="serverError">The sentence of the answer; null when there is none.</param>
-    public void Add(ApiServer server, HttpExchangeOutcome outcome, string? serverError)
+    public void Add(ApiServerAddress server, HttpExchangeOutcome outcome, string? serverError)
     {
-        AllConnectionsRefused &= !outcome.WasSent;
-        MayHaveBeenApplied |= request.Method is not "GET" && (outcome.Response?.IsOutcomeUnknown ?? outcome.WasSent);
+        AllConnectionAttemptsFailed &= !outcome.WasRequestSent;
+        MayHaveBeenApplied |=
+            request.Method is not "GET" && (outcome.Response?.IsOutcomeUnknown ?? outcome.WasRequestSent);
         _lastServerError = serverError ?? _lastServerError;
         if (outcome.Response is null)
         {
-            _connectionErrors[server] = outcome.Error;
+            _connectionErrors[server] = outcome.ConnectionError;
         }
     }
 
@@ -56,7 +57,7 @@ internal sealed class RequestAttemptHistory(ApiRequest request)
     }
 
     private string GetConnectionErrorHint() =>
-        AllConnectionsRefused && _connectionErrors.Keys.All(server => !server.IsSecure)
+        AllConnectionAttemptsFailed && _connectionErrors.Keys.All(server => !server.UsesTls)
             ? "Start a cluster with 'ordo up', or name one with --server."
             : "";
 

@@ -3,13 +3,13 @@ using Ordo.CommandLine;
 namespace Ordo.Cli.Bench;
 
 /// <summary>What a benchmark under load was asked for.</summary>
-/// <param name="Rounds">How often each is run; the fastest counts.</param>
+/// <param name="RoundsPerPlan">How often each is run; the fastest counts.</param>
 /// <param name="DataDirectory">Where the data of its own cluster goes; null for the place of temporary data.</param>
 internal sealed record BenchOptions(
     IReadOnlyList<int> CallerCounts,
-    TimeSpan Duration,
-    TimeSpan WarmUp,
-    int Rounds,
+    TimeSpan MeasuredDuration,
+    TimeSpan WarmUpDuration,
+    int RoundsPerPlan,
     string? DataDirectory
 )
 {
@@ -26,7 +26,7 @@ internal sealed record BenchOptions(
                 : [LoadPlan.LeaderTarget];
             foreach (var target in targets)
             {
-                yield return new LoadPlan(callers, target, WarmUp, Duration);
+                yield return new LoadPlan(callers, target, WarmUpDuration, MeasuredDuration);
             }
         }
     }
@@ -46,7 +46,7 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
     /// <summary>All rounds of each plan.</summary>
     public IReadOnlyList<IReadOnlyList<LoadResult>> RoundResultsByPlan => _roundResultsByPlan;
 
-    public IReadOnlyList<LoadResult> BestResults =>
+    public IReadOnlyList<LoadResult> FastestResultPerPlan =>
         [.. _roundResultsByPlan.Select(rounds => rounds.MaxBy(run => run.RequestsPerSecond)!)];
 
     /// <summary>How many ids were checked, those of warm-ups included.</summary>
@@ -63,14 +63,17 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
         CancellationToken stop
     )
     {
-        var recorder = SampleRecorder.ForDuration(options.WarmUp + options.Duration, options.CallerCounts.Max());
+        var recorder = IdAndLatencyRecorder.ForDuration(
+            options.WarmUpDuration + options.MeasuredDuration,
+            options.CallerCounts.Max()
+        );
         foreach (var plan in options.CreateLoadPlans(allSeries[0].MemberCount))
         {
-            for (var round = 1; round <= options.Rounds; round++)
+            for (var round = 1; round <= options.RoundsPerPlan; round++)
             {
                 foreach (var series in allSeries)
                 {
-                    var roundSuffix = options.Rounds > 1 ? $", round {round} of {options.Rounds}" : "";
+                    var roundSuffix = options.RoundsPerPlan > 1 ? $", round {round} of {options.RoundsPerPlan}" : "";
                     progress.Show($"{series.Name}: {plan.CallerCount} callers, {plan.TargetRole}{roundSuffix}");
                     await series.RunPlanAsync(plan, round, recorder, stop);
                 }
@@ -89,7 +92,7 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
 
     private int MemberCount => load.MemberCount;
 
-    private async Task RunPlanAsync(LoadPlan plan, int round, SampleRecorder recorder, CancellationToken stop)
+    private async Task RunPlanAsync(LoadPlan plan, int round, IdAndLatencyRecorder recorder, CancellationToken stop)
     {
         var result = await LoadRun.RunAsync(load, plan, idsPerRequest, recorder, TimeProvider.System, stop);
         CheckedIdCount += (long)result.TotalRequestCount * idsPerRequest;

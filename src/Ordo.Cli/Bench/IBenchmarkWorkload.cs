@@ -11,14 +11,14 @@ internal interface IBenchmarkWorkload
     Task<int> FindLeaderIndexAsync(CancellationToken stop);
 
     /// <summary>Begins anew, so that the first number of the next run is 1.</summary>
-    void BeginRun();
+    void RestartIdNumberingForNewRun();
 
     /// <summary>
     /// One request to a member, counted from 0: gives the number that came of it, or the first of several.
     /// </summary>
     ValueTask<long> RequestIdsAsync(int member);
 
-    MemberResourceUsage GetResourceUsage();
+    MemberResourceUsage GetTotalMemberResourceUsage();
 }
 
 /// <summary>
@@ -33,7 +33,7 @@ internal readonly record struct MemberResourceUsage(double? DiskFlushCount, Time
             end.AllocatedBytes - start.AllocatedBytes
         );
 
-    public static TimeSpan GetCpuTime(IEnumerable<int> processIds)
+    public static TimeSpan SumProcessCpuTime(IEnumerable<int> processIds)
     {
         var sum = TimeSpan.Zero;
         foreach (var id in processIds)

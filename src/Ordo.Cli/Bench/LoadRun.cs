@@ -6,7 +6,7 @@ namespace Ordo.Cli.Bench;
 /// <summary>How many callers ask whom, and for how long.</summary>
 /// <param name="CallerCount">How many ask at the same time, each for the next one as soon as it has an answer.</param>
 /// <param name="TargetRole">Where they ask: one of the names below.</param>
-internal sealed record LoadPlan(int CallerCount, string TargetRole, TimeSpan WarmUp, TimeSpan Duration)
+internal sealed record LoadPlan(int CallerCount, string TargetRole, TimeSpan WarmUpDuration, TimeSpan MeasuredDuration)
 {
     public const string LeaderTarget = "leader";
     public const string FollowerTarget = "follower";
@@ -24,7 +24,7 @@ internal sealed record LoadResult(
     double MeasuredSeconds,
     double P50Ms,
     double P99Ms,
-    MemberResourceUsage MemberUsage,
+    MemberResourceUsage TotalMemberResourceUsage,
     TimeSpan ClientCpuTime,
     long ClientAllocatedBytes,
     string? IdViolation,
@@ -38,7 +38,7 @@ internal sealed record LoadResult(
 /// <remarks>
 /// They go on without a break from the warm-up to the end, so that what is measured has no beginning of its own.
 /// </remarks>
-internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, TimeProvider clock)
+internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder recorder, TimeProvider clock)
 {
     private volatile bool _isStopping;
 
@@ -50,15 +50,15 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
         IBenchmarkWorkload load,
         LoadPlan plan,
         int step,
-        SampleRecorder recorder,
+        IdAndLatencyRecorder recorder,
         TimeProvider clock,
         CancellationToken stop
     )
     {
         var leader = await load.FindLeaderIndexAsync(stop);
-        load.GetResourceUsage(); // The first look has members compile for a second, which belongs into the warm-up.
+        load.GetTotalMemberResourceUsage(); // The first look has members compile for a second, which belongs into the warm-up.
         recorder.Clear();
-        load.BeginRun();
+        load.RestartIdNumberingForNewRun();
         var run = new LoadRun(load, recorder, clock);
         var callersTask = Task.WhenAll(
             Enumerable
@@ -72,7 +72,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
         );
         try
         {
-            await run.WaitForDurationOrCallersAsync(plan.WarmUp, callersTask, stop);
+            await run.WaitForDurationOrCallerExitAsync(plan.WarmUpDuration, callersTask, stop);
             var result = await run.MeasureAsync(plan, step, callersTask, stop);
             return plan.TargetRole == LoadPlan.AllMembersTarget || await load.FindLeaderIndexAsync(stop) == leader
                 ? result
@@ -98,7 +98,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
             );
         }
 
-        var usageBefore = load.GetResourceUsage();
+        var usageBefore = load.GetTotalMemberResourceUsage();
         var (bytesBefore, cpuBefore) = (GC.GetTotalAllocatedBytes(precise: true), Environment.CpuUsage.TotalTime);
         var (startCount, startedAt) = (recorder.Count, Stopwatch.GetTimestamp());
 
@@ -106,7 +106,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
         // completes or times out, and the stall shows in the result.
         do
         {
-            await WaitForDurationOrCallersAsync(plan.Duration, callersTask, stop);
+            await WaitForDurationOrCallerExitAsync(plan.MeasuredDuration, callersTask, stop);
         } while (recorder.Count == startCount && !callersTask.IsCompleted);
 
         var (endCount, seconds) = (recorder.Count, Stopwatch.GetElapsedTime(startedAt).TotalSeconds);
@@ -114,12 +114,12 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
             Environment.CpuUsage.TotalTime - cpuBefore,
             GC.GetTotalAllocatedBytes(precise: true) - bytesBefore
         );
-        var usage = load.GetResourceUsage();
+        var usage = load.GetTotalMemberResourceUsage();
         _isStopping = true;
         await callersTask;
         if (endCount == startCount)
         {
-            throw new CommandException($"No request was answered within {plan.Duration.TotalSeconds:0.###} s.");
+            throw new CommandException($"No request was answered within {plan.MeasuredDuration.TotalSeconds:0.###} s.");
         }
 
         var (p50, p99) = recorder.ComputeLatencyPercentiles(startCount, endCount);
@@ -142,7 +142,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
         recorder.IsFull
             ?
             [
-                $"it ended after {seconds:F1} of {plan.Duration.TotalSeconds:0.###} s: no more than {recorder.Capacity} requests are kept",
+                $"it ended after {seconds:F1} of {plan.MeasuredDuration.TotalSeconds:0.###} s: no more than {recorder.Capacity} requests are kept",
             ]
             : [];
 
@@ -177,7 +177,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, SampleRecorder recorder, 
     /// <summary>
     /// Waits for the time to pass, or until the callers have ended: one has failed, or the recorder is full.
     /// </summary>
-    private async Task WaitForDurationOrCallersAsync(TimeSpan duration, Task callersTask, CancellationToken stop)
+    private async Task WaitForDurationOrCallerExitAsync(TimeSpan duration, Task callersTask, CancellationToken stop)
     {
         var first = await Task.WhenAny(callersTask, Task.Delay(duration, clock, stop));
 

@@ -8,7 +8,7 @@ namespace Ordo.Cli.Bench;
 /// <summary>What a member did during the whole benchmark, and where it stands after it.</summary>
 /// <param name="FileSystemType">The type of the file system of its data; null is not known.</param>
 internal sealed record BenchMemberStatistics(
-    int Id,
+    int MemberId,
     double DiskFlushCount,
     double FlushedBytes,
     string? FileSystemType,
@@ -54,7 +54,7 @@ internal static class NextIdBenchmark
     /// <summary>Measures a cluster that runs, and leaves nothing in it, however this ends.</summary>
     public static async Task<NextIdBenchmarkResult> RunAsync(
         BenchOptions options,
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         int idsPerRequest,
         CancellationToken stop
     )
@@ -103,7 +103,7 @@ internal static class NextIdBenchmark
             var metrics = OrdoWorkload.FetchMetrics(member);
             var fileSystem = OrdoWorkload.FindFileSystemType(metrics);
             TemporaryDirectory.EnsureDiskBacked(
-                $"The data of {member.Server}",
+                $"The data of {member.ApiAddress}",
                 fileSystem,
                 "measure members that have it on a real disk"
             );

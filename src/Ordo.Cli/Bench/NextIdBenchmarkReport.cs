@@ -11,12 +11,12 @@ internal static class NextIdBenchmarkReport
 
     public static void WriteText(NextIdBenchmarkResult result)
     {
-        WriteRuns(result.Series);
+        WriteResultsTable(result.Series);
         var members = new TextTable("member", "flushes", "MB flushed", "file system", "RSS MiB");
         foreach (var member in result.MemberStatistics)
         {
             members.AddRow(
-                $"{member.Id}",
+                $"{member.MemberId}",
                 $"{member.DiskFlushCount:F0}",
                 $"{member.FlushedBytes / BytesPerMegabyte:F1}",
                 member.FileSystemType ?? "-",
@@ -24,8 +24,8 @@ internal static class NextIdBenchmarkReport
             );
         }
 
-        members.Write();
-        WriteVerificationSummary(result.Series);
+        members.WriteToConsole();
+        WriteIdCheckSummary(result.Series);
     }
 
     public static void WriteJson(NextIdBenchmarkResult result) =>
@@ -33,10 +33,12 @@ internal static class NextIdBenchmarkReport
             JsonSerializer.Serialize(
                 new
                 {
-                    results = result.Series.BestResults.Select(run => ToJsonObject(run, result.Series.IdsPerRequest)),
+                    results = result.Series.FastestResultPerPlan.Select(run =>
+                        ToJsonObject(run, result.Series.IdsPerRequest)
+                    ),
                     members = result.MemberStatistics.Select(member => new
                     {
-                        id = member.Id,
+                        id = member.MemberId,
                         flushes = member.DiskFlushCount,
                         flushedBytes = member.FlushedBytes,
                         fileSystem = member.FileSystemType,
@@ -49,19 +51,19 @@ internal static class NextIdBenchmarkReport
         );
 
     /// <summary>The table of the runs, and what a reader of it has to know.</summary>
-    public static void WriteRuns(BenchmarkSeries series)
+    public static void WriteResultsTable(BenchmarkSeries series)
     {
         var table = new TextTable("callers", "ids/s", "p50 ms", "p99 ms", "flushes", "CPU µs", "B", "own µs", "own B");
-        foreach (var run in series.BestResults)
+        foreach (var run in series.FastestResultPerPlan)
         {
             table.AddRow(
-                FormatCallerCount(run.Plan) + (run.Warnings.Count > 0 ? " *" : ""),
+                FormatCallerCountAndTarget(run.Plan) + (run.Warnings.Count > 0 ? " *" : ""),
                 $"{run.RequestsPerSecond * series.IdsPerRequest:F0}",
                 $"{run.P50Ms:F2}",
                 $"{run.P99Ms:F2}",
-                FormatPerId(run.MemberUsage.DiskFlushCount, "F2"),
-                FormatPerId(run.MemberUsage.CpuTime?.TotalMicroseconds, "F1"),
-                FormatPerId(run.MemberUsage.AllocatedBytes, "F0"),
+                FormatPerId(run.TotalMemberResourceUsage.DiskFlushCount, "F2"),
+                FormatPerId(run.TotalMemberResourceUsage.CpuTime?.TotalMicroseconds, "F1"),
+                FormatPerId(run.TotalMemberResourceUsage.AllocatedBytes, "F0"),
                 FormatPerId(run.ClientCpuTime.TotalMicroseconds, "F1"),
                 FormatPerId(run.ClientAllocatedBytes, "F0")
             );
@@ -70,19 +72,21 @@ internal static class NextIdBenchmarkReport
                 total is { } sum ? (sum / run.MeasuredRequestCount / series.IdsPerRequest).ToString(format) : "-";
         }
 
-        table.Write();
+        table.WriteToConsole();
         Console.Out.WriteLine(
             "For each id: flushes, processor time and bytes allocated of all members; own: the same of this process, which called."
         );
         foreach (
-            var (run, warning) in series.BestResults.SelectMany(run => run.Warnings.Select(warning => (run, warning)))
+            var (run, warning) in series.FastestResultPerPlan.SelectMany(run =>
+                run.Warnings.Select(warning => (run, warning))
+            )
         )
         {
-            Console.Out.WriteLine($"* {FormatCallerCount(run.Plan)} callers: {warning}.");
+            Console.Out.WriteLine($"* {FormatCallerCountAndTarget(run.Plan)} callers: {warning}.");
         }
     }
 
-    public static void WriteVerificationSummary(BenchmarkSeries series)
+    public static void WriteIdCheckSummary(BenchmarkSeries series)
     {
         if (series.IdViolations.Count == 0)
         {
@@ -104,9 +108,9 @@ internal static class NextIdBenchmarkReport
             p99Ms = RoundToThreeDecimals(run.P99Ms),
             ids,
             seconds = RoundToThreeDecimals(run.MeasuredSeconds),
-            flushesPerId = RoundToThreeDecimals(run.MemberUsage.DiskFlushCount / ids),
-            memberCpuMicrosPerId = RoundToThreeDecimals(run.MemberUsage.CpuTime?.TotalMicroseconds / ids),
-            memberBytesPerId = RoundToThreeDecimals(run.MemberUsage.AllocatedBytes / ids),
+            flushesPerId = RoundToThreeDecimals(run.TotalMemberResourceUsage.DiskFlushCount / ids),
+            memberCpuMicrosPerId = RoundToThreeDecimals(run.TotalMemberResourceUsage.CpuTime?.TotalMicroseconds / ids),
+            memberBytesPerId = RoundToThreeDecimals(run.TotalMemberResourceUsage.AllocatedBytes / ids),
             clientCpuMicrosPerId = RoundToThreeDecimals(run.ClientCpuTime.TotalMicroseconds / ids),
             clientBytesPerId = RoundToThreeDecimals(run.ClientAllocatedBytes / ids),
             warnings = run.Warnings,
@@ -114,7 +118,7 @@ internal static class NextIdBenchmarkReport
     }
 
     /// <summary>How many callers there were, and where when it was one.</summary>
-    public static string FormatCallerCount(LoadPlan plan) =>
+    public static string FormatCallerCountAndTarget(LoadPlan plan) =>
         plan.TargetRole == LoadPlan.AllMembersTarget ? $"{plan.CallerCount}" : $"{plan.CallerCount} {plan.TargetRole}";
 
     private static double? RoundToThreeDecimals(double? value) => value is { } number ? Math.Round(number, 3) : null;

@@ -9,12 +9,12 @@ namespace Ordo.Cli.Bench;
 
 /// <summary>A member as it counts and spends.</summary>
 /// <param name="ProcessId">Its process; null when it is not ours.</param>
-internal sealed record BenchMember(ApiServer Server, int? ProcessId)
+internal sealed record BenchMember(ApiServerAddress ApiAddress, int? ProcessId)
 {
     public static IReadOnlyList<BenchMember> FromCluster(TemporaryCluster cluster) =>
         [
             .. cluster.Members.Select(member => new BenchMember(
-                new ApiServer(member.Address, member.ApiPort),
+                new ApiServerAddress(member.Address, member.ApiPort),
                 cluster.GetProcessId(member)
             )),
         ];
@@ -30,9 +30,9 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     private const string DiskInfoMetricPrefix = "ordo_disk_info{fstype=\"";
 
     private static readonly TimeSpan MetricsTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(50);
 
     // As long as names that people give: it travels with each request. In somebody's cluster it has to be one that is
     // not there.
@@ -40,10 +40,10 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
 
     private readonly OrdoClient[] _clients =
     [
-        .. members.Select(member => new OrdoClient(Credentials.CreateOrdoClientOptions([member.Server.Url]))),
+        .. members.Select(member => new OrdoClient(ClientCredentials.CreateOrdoClientOptions([member.ApiAddress.Url]))),
     ];
 
-    private ISequence[] _sequences = [];
+    private ISequence[] _sequenceHandlesByMember = [];
     private int[] _memberIds = [];
     private int _runCount;
 
@@ -55,7 +55,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     public async Task<int> FindLeaderIndexAsync(CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        timeout.CancelAfter(LeaderTimeout);
+        timeout.CancelAfter(LeaderWaitTimeout);
         try
         {
             while (true)
@@ -76,12 +76,12 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                     return Math.Max(0, Array.IndexOf(_memberIds, leader));
                 }
 
-                await Task.Delay(PollInterval, timeout.Token);
+                await Task.Delay(LeaderPollInterval, timeout.Token);
             }
         }
         catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
-            throw new CommandException($"The cluster has no leader after {LeaderTimeout.TotalSeconds:0} s.");
+            throw new CommandException($"The cluster has no leader after {LeaderWaitTimeout.TotalSeconds:0} s.");
         }
     }
 
@@ -90,18 +90,21 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     /// </summary>
     public static int? FindLatestLeaderId(IEnumerable<ClusterInfo> infos) => infos.MaxBy(info => info.Term)?.LeaderId;
 
-    public void BeginRun()
+    public void RestartIdNumberingForNewRun()
     {
         _runCount++;
-        _sequences = [.. _clients.Select(client => client.GetSequence($"{_sequenceNamePrefix}-{_runCount}"))];
+        _sequenceHandlesByMember =
+        [
+            .. _clients.Select(client => client.GetSequence($"{_sequenceNamePrefix}-{_runCount}")),
+        ];
     }
 
     public ValueTask<long> RequestIdsAsync(int member) =>
         idsPerRequest == 1
-            ? _sequences[member].NextAsync()
-            : GetFirstIdAsync(_sequences[member].NextAsync(idsPerRequest), idsPerRequest);
+            ? _sequenceHandlesByMember[member].NextAsync()
+            : ValidateRangeAndGetFirstIdAsync(_sequenceHandlesByMember[member].NextAsync(idsPerRequest), idsPerRequest);
 
-    public MemberResourceUsage GetResourceUsage()
+    public MemberResourceUsage GetTotalMemberResourceUsage()
     {
         double? flushes = 0;
         double? bytes = 0;
@@ -112,7 +115,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
             flushes += FindMetric("ordo_flushes_total");
             bytes += FindMetric("dotnet_gc_allocated_bytes_total");
             cpu +=
-                member.ProcessId is { } id ? MemberResourceUsage.GetCpuTime([id])
+                member.ProcessId is { } id ? MemberResourceUsage.SumProcessCpuTime([id])
                 : FindMetric("process_cpu_seconds_total") is { } seconds ? TimeSpan.FromSeconds(seconds)
                 : null;
 
@@ -131,10 +134,10 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     /// <summary>What a member counts: name (with labels) → value.</summary>
     public static Dictionary<string, double> FetchMetrics(BenchMember member)
     {
-        var outcome = HttpExchange.Send(member.Server, new ApiRequest("GET", "/metrics"), MetricsTimeout);
+        var outcome = HttpExchange.Send(member.ApiAddress, new ApiRequest("GET", "/metrics"), MetricsTimeout);
         if (outcome.Response is not { IsSuccess: true } response)
         {
-            throw new CommandException($"{member.Server} gives no figures at /metrics: {outcome.Error}.");
+            throw new CommandException($"{member.ApiAddress} gives no figures at /metrics: {outcome.ConnectionError}.");
         }
 
         var metrics = new Dictionary<string, double>();
@@ -178,11 +181,11 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 
     /// <summary>The first id of a block, which must be what was asked for.</summary>
-    public static long GetFirstId(in IdRange ids, int count) =>
+    public static long ValidateRangeAndGetFirstId(in IdRange ids, int count) =>
         ids is { Step: 1 } && ids.Count == count
             ? ids.First
             : throw new CommandException($"{count} ids one after the other were asked for, and {ids} came.");
 
-    private static async ValueTask<long> GetFirstIdAsync(ValueTask<IdRange> request, int count) =>
-        GetFirstId(await request, count);
+    private static async ValueTask<long> ValidateRangeAndGetFirstIdAsync(ValueTask<IdRange> request, int count) =>
+        ValidateRangeAndGetFirstId(await request, count);
 }

@@ -8,14 +8,14 @@ namespace Ordo.Cli.Clients;
 /// <summary>
 /// The client library for verbs: when nobody listens at any server they say so at once, where a program would wait.
 /// </summary>
-internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServer> servers) : IAsyncDisposable
+internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServerAddress> servers) : IAsyncDisposable
 {
-    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ConnectionProbeTimeout = TimeSpan.FromSeconds(2);
 
     private readonly OrdoClient _client = new(
-        Credentials.CreateOrdoClientOptions(servers.Select(server => server.Url))
+        ClientCredentials.CreateOrdoClientOptions(servers.Select(server => server.Url))
     );
-    private bool _hasConnected;
+    private bool _hasReceivedIds;
 
     /// <exception cref="CommandException">
     /// It was refused, or nobody knows what became of it; the line says which.
@@ -27,7 +27,7 @@ internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServer> servers) : IAs
         CancellationToken cancellation = default
     )
     {
-        if (!_hasConnected)
+        if (!_hasReceivedIds)
         {
             EnsureAnyServerIsListening(servers);
         }
@@ -35,7 +35,7 @@ internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServer> servers) : IAs
         try
         {
             var ids = await _client.GetSequence(sequence).NextAsync(count, key, cancellation);
-            _hasConnected = true;
+            _hasReceivedIds = true;
             return ids;
         }
         catch (OrdoException failure)
@@ -49,7 +49,7 @@ internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServer> servers) : IAs
     public ValueTask DisposeAsync() => _client.DisposeAsync();
 
     /// <summary>Returns as soon as one of the servers takes a connection, and throws when none does.</summary>
-    public static void EnsureAnyServerIsListening(IReadOnlyList<ApiServer> servers)
+    public static void EnsureAnyServerIsListening(IReadOnlyList<ApiServerAddress> servers)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var attempts = new RequestAttemptHistory(new ApiRequest("GET", ""));
@@ -57,12 +57,12 @@ internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServer> servers) : IAs
         {
             foreach (var server in servers)
             {
-                if (HttpExchange.ProbeConnection(server, ConnectTimeout) is not { } error)
+                if (HttpExchange.ProbeConnection(server, ConnectionProbeTimeout) is not { } error)
                 {
                     return;
                 }
 
-                attempts.Add(server, new HttpExchangeOutcome(null, WasSent: false, error), serverError: null);
+                attempts.Add(server, new HttpExchangeOutcome(null, WasRequestSent: false, error), serverError: null);
             }
 
             if (Stopwatch.GetElapsedTime(startedAt) >= ApiTimeouts.Default.TotalIfConnectionsRefused)
@@ -70,7 +70,7 @@ internal sealed class FailFastOrdoClient(IReadOnlyList<ApiServer> servers) : IAs
                 throw attempts.ToException();
             }
 
-            Thread.Sleep(ApiTimeouts.Default.RetryDelay);
+            Thread.Sleep(ApiTimeouts.Default.DelayBetweenRetryRounds);
         }
     }
 }

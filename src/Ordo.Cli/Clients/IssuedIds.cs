@@ -8,9 +8,9 @@ namespace Ordo.Cli.Clients;
 
 /// <summary>Ids that a verb took, as it prints them.</summary>
 /// <param name="IdempotencyKey">The key that gives them again; null without one.</param>
-internal sealed record IssuedIds(string Sequence, IdRange Ids, string? IdempotencyKey)
+internal sealed record IssuedIds(string SequenceName, IdRange Ids, string? IdempotencyKey)
 {
-    public static IdRange ParseRange(JsonElement response, int count)
+    public static IdRange ParseIdRangeFromResponse(JsonElement response, int count)
     {
         try
         {
@@ -45,7 +45,7 @@ internal sealed record IssuedIds(string Sequence, IdRange Ids, string? Idempoten
         using (var json = new Utf8JsonWriter(text))
         {
             json.WriteStartObject();
-            json.WriteString("name", Sequence);
+            json.WriteString("name", SequenceName);
             json.WriteNumber("first", Ids.First);
             json.WriteNumber("last", Ids.Last);
             if (Ids.FormattedNumbers is { Count: > 0 } texts)

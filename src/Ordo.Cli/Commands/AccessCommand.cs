@@ -38,16 +38,16 @@ internal static class AccessCommand
             foreach (var user in response.GetArrayItems("users"))
             {
                 table.AddRow([
-                    user.GetDisplayText("name"),
+                    user.GetPropertyDisplayText("name"),
                     .. PermissionNames.Select(permission =>
                         string.Join(' ', user.GetArrayItems(permission).Select(prefix => $"{prefix}*"))
                     ),
-                    user.GetDisplayText("hasToken") == "True" ? "yes" : "no",
-                    $"{user.GetDisplayText("quotaPercent")}%",
+                    user.GetPropertyDisplayText("hasToken") == "True" ? "yes" : "no",
+                    $"{user.GetPropertyDisplayText("quotaPercent")}%",
                 ]);
             }
 
-            table.Write();
+            table.WriteToConsole();
         });
         return command;
     }

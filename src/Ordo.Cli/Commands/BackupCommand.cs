@@ -12,7 +12,7 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class BackupCommand
 {
-    private const string StandardOutputPath = "-";
+    private const string StandardOutputArgument = "-";
     private const string FileNamePrefix = "ordo-";
     private const string FileNameSuffix = ".backup";
     private const string FileNameTimeFormat = "yyyyMMdd'T'HHmmss'Z'";
@@ -31,7 +31,7 @@ internal static class BackupCommand
                 text is { Length: > 0 } ? null : "FILE|DIR is empty"
             ),
         };
-        var every = DurationOption.ForInterval("Goes on, and takes one so often.");
+        var every = DurationOption.ForBackupInterval("Goes on, and takes one so often.");
         var keep = CliOptions.IntegerOption(
             "--keep",
             "How many stay in the directory; older ones are removed once a new one is whole.",
@@ -61,12 +61,12 @@ internal static class BackupCommand
                     (int?)parsed.GetValue(keep)
                 );
                 var isDirectory =
-                    destination != StandardOutputPath
+                    destination != StandardOutputArgument
                     && (Path.EndsInDirectorySeparator(destination) || Directory.Exists(destination));
                 if (!isDirectory && (interval ?? keepCount) is not null)
                 {
                     throw new CommandException(
-                        $"--every and --keep want a directory, such as '{(destination == StandardOutputPath ? "backups" : destination)}/'.",
+                        $"--every and --keep want a directory, such as '{(destination == StandardOutputArgument ? "backups" : destination)}/'.",
                         CommandException.UsageExitCode
                     );
                 }
@@ -77,11 +77,11 @@ internal static class BackupCommand
                     var job = new BackupOptions(parsed.GetServers(servers), destination, isDirectory, keepCount);
                     await (
                         interval is { } ms
-                            ? BackUpPeriodicallyAsync(job, TimeSpan.FromMilliseconds(ms), stop.Token)
-                            : BackUpAsync(job, stop.Token)
+                            ? BackUpPeriodicallyAsync(job, TimeSpan.FromMilliseconds(ms), stop.ShutdownToken)
+                            : BackUpAndPruneOldFilesAsync(job, stop.ShutdownToken)
                     );
                 }
-                catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+                catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
                 {
                     return parsed.GetValue(every) is null ? CommandException.FailureExitCode : 0;
                 }
@@ -93,9 +93,9 @@ internal static class BackupCommand
     }
 
     private sealed record BackupOptions(
-        IReadOnlyList<ApiServer> Servers,
-        string Path,
-        bool IsDirectory,
+        IReadOnlyList<ApiServerAddress> Servers,
+        string DestinationPath,
+        bool IsDestinationDirectory,
         int? KeepCount
     );
 
@@ -106,7 +106,7 @@ internal static class BackupCommand
             var wait = interval;
             try
             {
-                await BackUpAsync(job, stop);
+                await BackUpAndPruneOldFilesAsync(job, stop);
             }
             catch (CommandException failure)
             {
@@ -118,17 +118,17 @@ internal static class BackupCommand
         }
     }
 
-    private static async Task BackUpAsync(BackupOptions job, CancellationToken stop)
+    private static async Task BackUpAndPruneOldFilesAsync(BackupOptions job, CancellationToken stop)
     {
-        var file = job.IsDirectory
+        var file = job.IsDestinationDirectory
             ? Path.Combine(
-                job.Path,
+                job.DestinationPath,
                 $"{FileNamePrefix}{DateTime.UtcNow.ToString(FileNameTimeFormat, CultureInfo.InvariantCulture)}{FileNameSuffix}"
             )
-            : job.Path;
+            : job.DestinationPath;
         try
         {
-            if (file == StandardOutputPath)
+            if (file == StandardOutputArgument)
             {
                 await using var output = Console.OpenStandardOutput();
                 await DownloadAsync(job.Servers, output, stop);
@@ -136,11 +136,11 @@ internal static class BackupCommand
             }
 
             await WriteBackupFileAsync(job.Servers, file, stop);
-            if (job is { IsDirectory: true, KeepCount: { } keep })
+            if (job is { IsDestinationDirectory: true, KeepCount: { } keep })
             {
                 Array.ForEach(
                     Directory
-                        .GetFiles(job.Path)
+                        .GetFiles(job.DestinationPath)
                         .Where(IsGeneratedFileName)
                         .OrderDescending(StringComparer.Ordinal)
                         .Skip(keep)
@@ -157,7 +157,7 @@ internal static class BackupCommand
     }
 
     private static Task<string?> DownloadAsync(
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         Stream output,
         CancellationToken stop
     ) => Downloader.DownloadAsync(servers, "a backup", "/v1/cluster/backup", mediaType: null, output, stop);
@@ -177,7 +177,7 @@ internal static class BackupCommand
 
     /// <summary>The file gets its name once it is whole, checked and on the disk.</summary>
     private static async Task WriteBackupFileAsync(
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         string file,
         CancellationToken stop
     )
@@ -188,7 +188,7 @@ internal static class BackupCommand
         try
         {
             await DownloadAsync(servers, output, stop);
-            BackupFile.Verify(output);
+            BackupFile.VerifyAndReadClusterId(output);
             output.Flush(flushToDisk: true);
             File.Move(partial, file, overwrite: true);
             Console.Out.WriteLine($"wrote {file}, {output.Length} bytes");

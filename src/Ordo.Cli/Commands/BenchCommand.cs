@@ -16,13 +16,13 @@ internal static class BenchCommand
     private static readonly int[] DefaultCallerCounts = [1, 64, 256];
 
     public static CliCommand Create() =>
-        new("bench", "Measures on this machine.", "ordo bench next") { CreateNextIdCommand() };
+        new("bench", "Measures on this machine.", "ordo bench next") { CreateNextIdBenchmarkCommand() };
 
     /// <summary>
     /// Gives a verb the options of all that measure under load, and what it does until a signal stops it.
     /// </summary>
     /// <param name="run">Measures; the flag says whether JSON is wanted.</param>
-    public static CliCommand ConfigureBenchmark(
+    public static CliCommand AddBenchmarkOptionsAndAction(
         CliCommand command,
         int defaultRounds,
         Func<ParseResult, BenchOptions, bool, CancellationToken, Task> run
@@ -66,7 +66,7 @@ internal static class BenchCommand
                 (int)(parsed.GetValue(rounds) ?? defaultRounds),
                 parsed.GetValue(data)
             );
-            return RunCancelableAsync(stop => run(parsed, options, parsed.GetValue(json), stop));
+            return RunUntilDoneOrInterruptedAsync(stop => run(parsed, options, parsed.GetValue(json), stop));
         });
         return command;
     }
@@ -87,20 +87,20 @@ internal static class BenchCommand
         };
 
     /// <summary>Runs until the end, or until a signal, which is a failure.</summary>
-    public static async Task RunCancelableAsync(Func<CancellationToken, Task> run)
+    public static async Task RunUntilDoneOrInterruptedAsync(Func<CancellationToken, Task> run)
     {
         using var stop = new ShutdownSignals();
         try
         {
-            await run(stop.Token);
+            await run(stop.ShutdownToken);
         }
-        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
             throw new CommandException("Stopped before the end: nothing is left of what was started.");
         }
     }
 
-    private static CliCommand CreateNextIdCommand()
+    private static CliCommand CreateNextIdBenchmarkCommand()
     {
         var members = CreateMemberCountOption();
         var count = CliOptions.IntegerOption(
@@ -135,7 +135,7 @@ internal static class BenchCommand
                 result.AddError("--members and --data are for a cluster of its own: leave them out, or --server");
             }
         });
-        return ConfigureBenchmark(command, defaultRounds: 1, async (parsed, options, json, stop) =>
+        return AddBenchmarkOptionsAndAction(command, defaultRounds: 1, async (parsed, options, json, stop) =>
         {
             var idsPerRequest = (int)(parsed.GetValue(count) ?? 1);
             var result = parsed.GetValue(servers) is { } existingServers

@@ -17,9 +17,9 @@ internal static class CertsCommand
     private const int CertificateValidityDays = 397; // What browsers take at most.
 
     public static CliCommand Create() =>
-        new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDevCommand() };
+        new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDevCertificateCommand() };
 
-    private static CliCommand CreateDevCommand()
+    private static CliCommand CreateDevCertificateCommand()
     {
         var directory = new Option<string>("--out")
         {
@@ -89,7 +89,7 @@ internal static class CertsCommand
             {
                 Directory.CreateDirectory(outputDirectory);
                 using var ca = LoadOrCreateCa(outputDirectory);
-                IssueCertificate(
+                IssueAndSaveCertificate(
                     ca,
                     outputDirectory,
                     subjectName,
@@ -161,7 +161,7 @@ internal static class CertsCommand
     }
 
     /// <param name="hosts">Of a member; none for a user.</param>
-    private static void IssueCertificate(
+    private static void IssueAndSaveCertificate(
         X509Certificate2 ca,
         string directory,
         string name,

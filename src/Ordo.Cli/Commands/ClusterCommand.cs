@@ -17,7 +17,7 @@ internal static class ClusterCommand
     /// </summary>
     private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(100);
 
     public static CliCommand Create()
     {
@@ -31,7 +31,7 @@ internal static class ClusterCommand
             CreateStatusCommand(),
             QuotasCommand.Create(),
             CreateTransferLeaderCommand(),
-            RestoreCommand.CreateRecoverCommand(),
+            RestoreCommand.CreateRecoverFromMemberCommand(),
         };
         foreach (var subcommand in MembershipCommands.Create())
         {
@@ -57,7 +57,7 @@ internal static class ClusterCommand
         };
         command.SetAction(parsed =>
         {
-            var cluster = FetchStatus(parsed.GetServers(servers), LeaderWaitTimeout);
+            var cluster = FetchMostCompleteStatus(parsed.GetServers(servers), LeaderWaitTimeout);
             if (parsed.GetValue(json))
             {
                 Console.Out.WriteLine(cluster.GetRawText());
@@ -101,7 +101,7 @@ internal static class ClusterCommand
                         Body = targetId == 0 ? "{}" : $$"""{"to":{{targetId}}}""",
                     }
                 );
-            Console.Out.WriteLine($"member {response.GetDisplayText("leader")} leads");
+            Console.Out.WriteLine($"member {response.GetPropertyDisplayText("leader")} leads");
         });
         return command;
     }
@@ -112,7 +112,7 @@ internal static class ClusterCommand
     /// <remarks>
     /// A member that has just started, or lost its leader a moment ago, may take sound ones for unreachable.
     /// </remarks>
-    internal static JsonElement FetchStatus(IReadOnlyList<ApiServer> servers, TimeSpan timeout)
+    internal static JsonElement FetchMostCompleteStatus(IReadOnlyList<ApiServerAddress> servers, TimeSpan timeout)
     {
         var startedAt = Stopwatch.GetTimestamp();
         while (true)
@@ -137,45 +137,47 @@ internal static class ClusterCommand
                 return best;
             }
 
-            Thread.Sleep(PollInterval);
+            Thread.Sleep(LeaderPollInterval);
         }
     }
 
-    private static bool HasLeader(JsonElement cluster) => cluster.GetDisplayText("leader") != "-";
+    private static bool HasLeader(JsonElement cluster) => cluster.GetPropertyDisplayText("leader") != "-";
 
     /// <summary>
     /// How much a member misses: others that it does not hear of, and more than all of them the leader.
     /// </summary>
     private static int ScoreStatusIncompleteness(JsonElement cluster) =>
-        cluster.GetArrayItems("members").Count(member => member.GetDisplayText("role") is "unreachable" or "joining")
+        cluster
+            .GetArrayItems("members")
+            .Count(member => member.GetPropertyDisplayText("role") is "unreachable" or "joining")
         + (HasLeader(cluster) ? 0 : 1 + cluster.GetArrayItems("members").Count());
 
     private static void PrintStatus(JsonElement cluster)
     {
-        var leader = cluster.GetDisplayText("leader");
+        var leader = cluster.GetPropertyDisplayText("leader");
         Console.Out.WriteLine(
             leader == "-" ? "no leader is known"
-            : cluster.GetArrayItems("members").All(member => member.GetDisplayText("id") != leader)
+            : cluster.GetArrayItems("members").All(member => member.GetPropertyDisplayText("id") != leader)
                 ? "the order comes from etcd"
-            : $"leader: member {leader}, term {cluster.GetDisplayText("term")}"
+            : $"leader: member {leader}, term {cluster.GetPropertyDisplayText("term")}"
         );
         var maxApplied = cluster.GetArrayItems("members").Max(member => member.GetProperty("applied").GetInt64());
         var table = new TextTable("member", "role", "voter", "applied", "behind", "version", "address");
         foreach (var member in cluster.GetArrayItems("members"))
         {
-            var voter = member.GetDisplayText("voter") == "True" ? "yes" : "no";
+            var voter = member.GetPropertyDisplayText("voter") == "True" ? "yes" : "no";
             table.AddRow(
-                member.GetDisplayText("id"),
-                member.GetDisplayText("role"),
+                member.GetPropertyDisplayText("id"),
+                member.GetPropertyDisplayText("role"),
                 voter,
-                member.GetDisplayText("applied"),
+                member.GetPropertyDisplayText("applied"),
                 $"{maxApplied - member.GetProperty("applied").GetInt64()}",
-                ShortenVersion(member.GetDisplayText("version")),
-                member.GetDisplayText("address")
+                ShortenVersion(member.GetPropertyDisplayText("version")),
+                member.GetPropertyDisplayText("address")
             );
         }
 
-        table.Write();
+        table.WriteToConsole();
     }
 
     /// <summary>A version with the beginning of its commit, as people name it. Members of before say none.</summary>

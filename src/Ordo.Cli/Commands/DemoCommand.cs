@@ -57,9 +57,9 @@ internal static class DemoCommand
                 json ? new PlainDemoView(output: null)
                 : Console.IsOutputRedirected ? new PlainDemoView(Console.Out)
                 : new LiveDemoView();
-            result = await DemoRun.RunAsync(plan, Path.Combine(directory.Path, "demo"), view, stop.Token);
+            result = await DemoRun.RunAsync(plan, Path.Combine(directory.Path, "demo"), view, stop.ShutdownToken);
         }
-        catch (OperationCanceledException) when (stop.Token.IsCancellationRequested)
+        catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
             throw new CommandException("Stopped before the members ran: nothing is left of what was started.");
         }
@@ -75,7 +75,7 @@ internal static class DemoCommand
         var failoverSummary =
             result.Failovers.Count == 0
                 ? "nobody was killed"
-                : $"gaps of {string.Join(", ", result.Failovers.Select(kill => $"{kill.FailoverTime.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Failovers.Max(kill => kill.LongestCallerWait).TotalMilliseconds:F0} ms";
+                : $"gaps of {string.Join(", ", result.Failovers.Select(kill => $"{kill.LongestGapBetweenIds.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Failovers.Max(kill => kill.LongestCallerWait).TotalMilliseconds:F0} ms";
         return result.IdViolation is null
             ? $"{result.IdCount} ids given, none lost, none doubled; {failoverSummary}"
             : $"{result.IdCount} ids given; {failoverSummary}";
@@ -90,10 +90,10 @@ internal static class DemoCommand
                 kills = result.Failovers.Select(kill => new
                 {
                     member = kill.KilledMemberId,
-                    failoverMs = Math.Round(kill.FailoverTime.TotalMilliseconds, 1),
+                    failoverMs = Math.Round(kill.LongestGapBetweenIds.TotalMilliseconds, 1),
                     longestWaitMs = Math.Round(kill.LongestCallerWait.TotalMilliseconds, 1),
                     leader = kill.NewLeaderId,
-                    recoveryMs = Math.Round(kill.MemberRestartTime.TotalMilliseconds, 1),
+                    recoveryMs = Math.Round(kill.RestartToReadyDuration.TotalMilliseconds, 1),
                 }),
             }
         );

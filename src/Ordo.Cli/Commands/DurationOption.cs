@@ -16,20 +16,20 @@ internal static class DurationOption
         ('s', "second", 1000),
     ];
 
-    private const long MaxAgeMs = 36_500 * 86_400_000L; // A hundred years.
+    private const long MaxAllowedMessageAgeMs = 36_500 * 86_400_000L; // A hundred years.
 
     /// <summary><c>--key-retention</c>, in milliseconds; null when it is not given.</summary>
-    public static Option<long?> ForKeyRetention(string description) =>
+    public static Option<long?> ForIdempotencyKeyRetention(string description) =>
         Create("--key-retention", description, "1 second to 30 days", ms =>
             IdempotencyKeyRules.ValidateRetention(ms) is null
         );
 
     /// <summary><c>--max-age</c> of messages, in milliseconds; null when it is not given.</summary>
-    public static Option<long?> ForMaxAge(string description) =>
-        Create("--max-age", description, "1 second to 36500 days, or 0 for ever", ms => ms <= MaxAgeMs);
+    public static Option<long?> ForMaxMessageAge(string description) =>
+        Create("--max-age", description, "1 second to 36500 days, or 0 for ever", ms => ms <= MaxAllowedMessageAgeMs);
 
     /// <summary><c>--every</c>, in milliseconds; null when it is not given.</summary>
-    public static Option<long?> ForInterval(string description) =>
+    public static Option<long?> ForBackupInterval(string description) =>
         Create("--every", description, "1 second to 30 days", ms => ms is >= 1000 and <= 30 * 86_400_000L);
 
     private static Option<long?> Create(

@@ -47,7 +47,7 @@ internal static class InteractiveClientCommand
     }
 
     private static async Task<int> RunAsync(
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         string sequence,
         bool json,
         TextReader input,

@@ -12,16 +12,16 @@ internal static class MembershipCommands
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MemberStartTimeout = TimeSpan.FromSeconds(1.5); // For a member that runs already: it greets twice a second.
+    private static readonly TimeSpan MaxWaitForMemberToConnect = TimeSpan.FromSeconds(1.5); // For a member that runs already: it greets twice a second.
 
     private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(15); // For the start of a member, and a look at a large log.
 
     public static IEnumerable<CliCommand> Create() =>
         [
             CreateAddMemberCommand(),
-            CreateMemberChangeCommand("promote"),
-            CreateMemberChangeCommand("remove"),
-            CreateMemberChangeCommand("replace"),
+            CreatePromoteRemoveOrReplaceCommand("promote"),
+            CreatePromoteRemoveOrReplaceCommand("remove"),
+            CreatePromoteRemoveOrReplaceCommand("replace"),
         ];
 
     private static CliCommand CreateAddMemberCommand()
@@ -53,12 +53,12 @@ internal static class MembershipCommands
                 new { add = $"{parsed.GetRequiredValue(address)}", learner = isLearner }
             );
             var client = parsed.CreateApiClient(servers);
-            WaitForRole(client, ChangeMembership(client, body));
+            WaitForMemberToReachNewRole(client, ChangeMembership(client, body));
         });
         return command;
     }
 
-    private static CliCommand CreateMemberChangeCommand(string name)
+    private static CliCommand CreatePromoteRemoveOrReplaceCommand(string name)
     {
         var servers = ServerOption.Create();
         var member = CliOptions.IntegerArgument("ID", "The member's number.", 1, ClusterFile.MaxMembers);
@@ -81,14 +81,14 @@ internal static class MembershipCommands
             }
             else
             {
-                WaitForRole(client, memberId);
+                WaitForMemberToReachNewRole(client, memberId);
             }
         });
         return command;
     }
 
     private static string ChangeMembership(ApiClient client, string body) =>
-        client.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = body }).GetDisplayText("member");
+        client.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = body }).GetPropertyDisplayText("member");
 
     /// <summary>Reports the progress of a member until it has reached its new role.</summary>
     /// <param name="client">
@@ -96,18 +96,20 @@ internal static class MembershipCommands
     /// not have applied it yet and would report the old role.
     /// </param>
     /// <param name="member">The ID of the member.</param>
-    private static void WaitForRole(ApiClient client, string member)
+    private static void WaitForMemberToReachNewRole(ApiClient client, string member)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var (lastReportedAt, lastReachableAt) = (startedAt, startedAt);
         while (true)
         {
             var cluster = client.Send(new ApiRequest("GET", "/v1/cluster"));
-            var row = cluster.GetArrayItems("members").FirstOrDefault(row => row.GetDisplayText("id") == member);
-            var role = row.ValueKind == JsonValueKind.Undefined ? "gone" : row.GetDisplayText("role");
+            var row = cluster
+                .GetArrayItems("members")
+                .FirstOrDefault(row => row.GetPropertyDisplayText("id") == member);
+            var role = row.ValueKind == JsonValueKind.Undefined ? "gone" : row.GetPropertyDisplayText("role");
             switch (role)
             {
-                case "awaited" when Stopwatch.GetElapsedTime(startedAt) > MemberStartTimeout:
+                case "awaited" when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
                     Console.Out.WriteLine(
                         $"member {member} is awaited: start it with an empty directory, and it joins by itself"
                     );

@@ -23,7 +23,7 @@ internal static class NameArgument
     private static string? Validate(string? name, string kind) =>
         name is "." or ".." // Clients and servers take them out of every URL.
             ? $"The {kind} '{name}' cannot be asked for: that name cannot stand in a URL"
-            : SequenceName.Validate(name, kind);
+            : ResourceNameRules.Validate(name, kind);
 
     private static Argument<string> Create(string argumentName, string kind, string description) =>
         new(argumentName)

@@ -12,9 +12,9 @@ internal static class NumberRegisterCommands
 {
     private const string TableHeader = "number            date        key\n";
 
-    public static CliCommand CreateRegisterCommand()
+    public static CliCommand CreatePrintOrArchiveRegisterCommand()
     {
-        var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
+        var (name, servers, json) = (CreateSequenceNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
         var (period, from, to) = (
             CreatePeriodOption("Only numbers of one period, such as 2026."),
             CreateRangeBoundOption("--from", "From this number or date on."),
@@ -85,11 +85,11 @@ internal static class NumberRegisterCommands
                 if (parsed.GetValue(archive) is { } file)
                 {
                     Console.Out.WriteLine(
-                        await new RegisterArchiver(parsed.CreateApiClient(servers), endpoints, sequence).ArchiveAsync(
-                            parsed.GetValue(period),
-                            file,
-                            stop.Token
-                        )
+                        await new RegisterArchiver(
+                            parsed.CreateApiClient(servers),
+                            endpoints,
+                            sequence
+                        ).ExportAndRemoveNumbersAsync(parsed.GetValue(period), file, stop.ShutdownToken)
                     );
                 }
                 else if (parsed.GetValue(csv) || parsed.GetValue(json))
@@ -99,7 +99,7 @@ internal static class NumberRegisterCommands
                         sequence,
                         query,
                         parsed.GetValue(csv) ? "text/csv" : "application/json",
-                        stop.Token
+                        stop.ShutdownToken
                     );
                 }
                 else
@@ -111,7 +111,7 @@ internal static class NumberRegisterCommands
                         query,
                         line =>
                             Console.Out.WriteLine($"{(lineCount++ == 0 ? TableHeader : "")}{FormatRegisterRow(line)}"),
-                        stop.Token
+                        stop.ShutdownToken
                     );
                     if (lineCount == 0)
                     {
@@ -127,7 +127,7 @@ internal static class NumberRegisterCommands
 
     public static CliCommand CreateVoidNumberCommand()
     {
-        var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
+        var (name, servers, json) = (CreateSequenceNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
         var number = new Argument<string>("number")
         {
             Description = "As it is printed; or its id where only one period has given it.",
@@ -160,14 +160,14 @@ internal static class NumberRegisterCommands
             var response = parsed
                 .CreateApiClient(servers)
                 .Send(new ApiRequest("POST", $"/v1/sequences/{parsed.GetRequiredValue(name)}/void") { Body = body });
-            response.PrintAsJsonOrText(parsed.GetValue(json), $"{response.GetDisplayText("number")} is void");
+            response.PrintAsJsonOrText(parsed.GetValue(json), $"{response.GetPropertyDisplayText("number")} is void");
         });
         return command;
     }
 
-    public static CliCommand CreateClosePeriodCommand()
+    public static CliCommand CreateCloseOrReopenPeriodCommand()
     {
-        var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
+        var (name, servers, json) = (CreateSequenceNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
         var period = new Argument<string>("period")
         {
             Description = "Such as 2025, 2025-12 or 2025-12-31.",
@@ -202,7 +202,7 @@ internal static class NumberRegisterCommands
     public static CliCommand CreateReconcileCommand()
     {
         var (name, servers, json, period) = (
-            CreateNameArgument(),
+            CreateSequenceNameArgument(),
             ServerOption.Create(),
             CliOptions.JsonOption(),
             CreatePeriodOption("Compare one period only, such as 2026.")
@@ -245,13 +245,13 @@ internal static class NumberRegisterCommands
                     parsed.GetValue(period),
                     new RegisterReconciliation()
                 );
-                reconciliation.LoadDocumentNumbers(parsed.GetRequiredValue(issued));
+                reconciliation.LoadUserDocumentNumbers(parsed.GetRequiredValue(issued));
                 await RegisterCsvFile.DownloadAndReadRowsAsync(
                     parsed.GetServers(servers),
                     sequence,
                     BuildQueryString(("period", periodFilter)),
-                    reconciliation.CompareRow,
-                    stop.Token
+                    reconciliation.CompareRowWithDocuments,
+                    stop.ShutdownToken
                 );
                 foreach (
                     var line in (parsed.GetValue(archives) ?? [])
@@ -259,7 +259,7 @@ internal static class NumberRegisterCommands
                         .Where(line => periodFilter is null || line.Period == periodFilter)
                 )
                 {
-                    reconciliation.CompareRow(line);
+                    reconciliation.CompareRowWithDocuments(line);
                 }
 
                 reconciliation.ClassifyUnmatchedNumbers(
@@ -282,8 +282,8 @@ internal static class NumberRegisterCommands
                     new
                     {
                         Numbers = reconciliation.RegisterRowCount,
-                        Voids = reconciliation.VoidCount,
-                        Archived = reconciliation.ArchivedCount,
+                        Voids = reconciliation.VoidedNumberCount,
+                        Archived = reconciliation.UncomparedArchivedNumberCount,
                         OlderThanRegister = reconciliation.OlderThanRegisterCount,
                         reconciliation.Differences,
                     }
@@ -300,12 +300,12 @@ internal static class NumberRegisterCommands
                 table.AddRow(number, date, key, description);
             }
 
-            table.Write();
+            table.WriteToConsole();
         }
 
         var archived =
-            reconciliation.ArchivedCount > 0
-                ? $"; {reconciliation.ArchivedCount} issued ones are archived, and were not compared"
+            reconciliation.UncomparedArchivedNumberCount > 0
+                ? $"; {reconciliation.UncomparedArchivedNumberCount} issued ones are archived, and were not compared"
                 : "";
         var older =
             reconciliation.OlderThanRegisterCount > 0
@@ -318,14 +318,14 @@ internal static class NumberRegisterCommands
             var count => $"{count} differences",
         };
         StandardError.WriteLine(
-            $"{RegisterCsvFile.FormatNumberCount(reconciliation.RegisterRowCount)}, {reconciliation.VoidCount} of them void; {summary}{archived}{older}"
+            $"{RegisterCsvFile.FormatNumberCount(reconciliation.RegisterRowCount)}, {reconciliation.VoidedNumberCount} of them void; {summary}{archived}{older}"
         );
     }
 
     private static string FormatRegisterRow(RegisterCsvRow line)
     {
         var voidSuffix = line.IsVoid ? $"  void: {line.VoidReason}" : "";
-        return $"{line.Number, -16}  {(line.DocumentDate.Length == 0 ? "forgotten" : line.DocumentDate), -10}  {line.IdempotencyKey}{voidSuffix}".TrimEnd();
+        return $"{line.FormattedNumber, -16}  {(line.DocumentDate.Length == 0 ? "forgotten" : line.DocumentDate), -10}  {line.IdempotencyKey}{voidSuffix}".TrimEnd();
     }
 
     private static string BuildQueryString(params (string Name, string? Value)[] parts) =>
@@ -337,7 +337,7 @@ internal static class NumberRegisterCommands
 
     /// <exception cref="CommandException">It broke off.</exception>
     private static async Task PrintRegisterAsync(
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         string sequence,
         string query,
         string mediaType,
@@ -377,5 +377,6 @@ internal static class NumberRegisterCommands
     private static Option<string> CreateRangeBoundOption(string name, string description) =>
         new(name) { Description = description, HelpName = "N|DATE" };
 
-    private static Argument<string> CreateNameArgument() => NameArgument.ForSequence("The sequence; it has a format.");
+    private static Argument<string> CreateSequenceNameArgument() =>
+        NameArgument.ForSequence("The sequence; it has a format.");
 }

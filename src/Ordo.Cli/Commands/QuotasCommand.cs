@@ -36,20 +36,20 @@ internal static class QuotasCommand
                 table.AddRow(FormatRow(quota));
             }
 
-            table.Write();
+            table.WriteToConsole();
         });
         return command;
     }
 
     private static string[] FormatRow(JsonElement quota)
     {
-        var hasCount = quota.GetDisplayText("resource") != "messages";
+        var hasCount = quota.GetPropertyDisplayText("resource") != "messages";
         return
         [
             quota.GetProperty("user").GetString() ?? "(cluster)",
-            quota.GetDisplayText("resource"),
-            hasCount ? quota.GetDisplayText("count") : "-",
-            hasCount ? quota.GetDisplayText("maxCount") : "-",
+            quota.GetPropertyDisplayText("resource"),
+            hasCount ? quota.GetPropertyDisplayText("count") : "-",
+            hasCount ? quota.GetPropertyDisplayText("maxCount") : "-",
             FormatMebibytes(quota.GetRequiredInt64("bytes")),
             FormatMebibytes(quota.GetRequiredInt64("maxBytes")),
         ];

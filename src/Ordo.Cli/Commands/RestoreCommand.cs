@@ -17,7 +17,7 @@ internal static class RestoreCommand
     public static CliCommand Create()
     {
         var file = new Argument<string>("file") { Description = "What 'ordo backup' has written.", HelpName = "FILE" };
-        return Create(
+        return AddRestoreOptionsAndAction(
             new CliCommand(
                 "restore",
                 "Makes a new cluster from a backup. Its sequences give no ids before you say from where on.",
@@ -36,7 +36,7 @@ internal static class RestoreCommand
     }
 
     /// <summary>For a cluster that has lost its majority for good.</summary>
-    public static CliCommand CreateRecoverCommand()
+    public static CliCommand CreateRecoverFromMemberCommand()
     {
         var directory = new Argument<string>("directory")
         {
@@ -44,18 +44,22 @@ internal static class RestoreCommand
                 "The data of the member that is left, which is stopped. It stays, with a note that it was opened.",
             HelpName = "DIR",
         };
-        return Create(
+        return AddRestoreOptionsAndAction(
             new CliCommand(
                 "recover",
                 "Makes a new cluster from the data of one member, when a majority is lost for good.",
                 "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
             ),
             directory,
-            MemberDirectory.RecoverState
+            MemberDirectory.RecoverStateIncludingUncommitted
         );
     }
 
-    private static CliCommand Create(CliCommand command, Argument<string> source, Func<string, (Guid, OrdoState)> read)
+    private static CliCommand AddRestoreOptionsAndAction(
+        CliCommand command,
+        Argument<string> source,
+        Func<string, (Guid, OrdoState)> read
+    )
     {
         var data = new Option<string>("--data")
         {
@@ -92,7 +96,7 @@ internal static class RestoreCommand
         command.Add(source);
         Array.ForEach<Option>([data, members, basePort, config, member], command.Add);
         releases.AddTo(command);
-        var users = new RestoreUserOptions();
+        var users = new RestoreDropUserOptions();
         users.AddTo(command);
         command.SetAction(parsed =>
         {
@@ -111,8 +115,13 @@ internal static class RestoreCommand
                 );
             }
 
-            var releaseCommands = releases.Parse(parsed);
-            Restore(() => read(parsed.GetRequiredValue(source)), CreateTarget, releaseCommands, users.Parse(parsed));
+            var releaseCommands = releases.ParseReleaseCommands(parsed);
+            RestoreAndPrintReport(
+                () => read(parsed.GetRequiredValue(source)),
+                CreateTarget,
+                releaseCommands,
+                users.Parse(parsed)
+            );
 
             RestoreTarget CreateTarget() =>
                 path is null
@@ -126,17 +135,17 @@ internal static class RestoreCommand
         return command;
     }
 
-    private static void Restore(
+    private static void RestoreAndPrintReport(
         Func<(Guid Cluster, OrdoState State)> read,
         Func<RestoreTarget> createTarget,
         IReadOnlyList<ReleaseFenceCommand> releases,
-        RestoreUserOptions.UserChanges users
+        RestoreDropUserOptions.UserChanges users
     )
     {
         try
         {
             var target = createTarget();
-            target.EnsureEmpty();
+            target.EnsureEmptyOrInterruptedRestore();
             IReadOnlyList<string> unknownUsers = [];
             HashSet<string> missingNames = [];
             var (sourceClusterId, state, configuration) = target.WriteRestoredCluster(() =>
@@ -145,18 +154,22 @@ internal static class RestoreCommand
                 var now = DateTimeOffset.UtcNow;
                 unknownUsers = users.ApplyTo(backup, now);
                 missingNames.UnionWith(
-                    releases.Select(release => release.Name).Where(name => !backup.Sequences.TryGet(name, out _))
+                    releases
+                        .Select(release => release.SequenceName)
+                        .Where(name => !backup.Sequences.TryGet(name, out _))
                 );
-                var others = target.ClusterFile.Members.Select(member => member.Id).Where(id => id != target.MemberId);
-                var first = new MemberId(target.MemberId);
+                var others = target
+                    .ClusterFile.Members.Select(member => member.Id)
+                    .Where(id => id != target.FirstMemberId);
+                var first = new MemberId(target.FirstMemberId);
                 return (
                     cluster,
                     backup,
-                    ClusterRestore.InitializeState(
+                    ClusterRestore.ResetStateAndCreateConfiguration(
                         backup,
                         first,
                         others,
-                        target.IsSecure,
+                        target.UsesPeerTls,
                         releases,
                         now,
                         target.EtcdClusterName
@@ -170,17 +183,17 @@ internal static class RestoreCommand
             Console.Out.WriteLine($"run it: {target.StartInstructions}");
             foreach (var release in releases)
             {
-                var exists = state.Sequences.TryGet(release.Name, out var sequence);
+                var exists = state.Sequences.TryGet(release.SequenceName, out var sequence);
                 Console.Out.WriteLine(
                     RestoreFenceReleaseOptions.FormatReleaseResult(
                         release,
-                        !missingNames.Contains(release.Name),
+                        !missingNames.Contains(release.SequenceName),
                         exists
                     )
                 );
                 if (exists)
                 {
-                    var periods = state.Registers.DescribeRegister(release.Name)?.Periods ?? [];
+                    var periods = state.Registers.DescribeRegister(release.SequenceName)?.Periods ?? [];
                     RestoreFenceReleaseWarning.WriteIfBelowLastIssuedNumber(
                         release,
                         sequence.LastId,
@@ -217,20 +230,20 @@ internal static class RestoreCommand
 
     /// <summary>Where the new cluster begins.</summary>
     /// <param name="DataDirectory">The target directory. It must be empty or contain an interrupted restore.</param>
-    /// <param name="MemberDataDirectory">The directory of the member that begins.</param>
-    /// <param name="IsSecure">Whether its members have certificates for each other.</param>
+    /// <param name="FirstMemberDataDirectory">The directory of the member that begins.</param>
+    /// <param name="UsesPeerTls">Whether its members have certificates for each other.</param>
     /// <param name="EtcdClusterName">
     /// The name of a cluster that an etcd orders for, which may be empty; null for others.
     /// </param>
-    /// <param name="ConfigPath">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
+    /// <param name="ConfigPathToWrite">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
     private sealed record RestoreTarget(
         string DataDirectory,
         ClusterFile ClusterFile,
-        int MemberId,
-        string MemberDataDirectory,
-        bool IsSecure,
+        int FirstMemberId,
+        string FirstMemberDataDirectory,
+        bool UsesPeerTls,
         string? EtcdClusterName,
-        string? ConfigPath,
+        string? ConfigPathToWrite,
         string StartInstructions
     )
     {
@@ -243,7 +256,7 @@ internal static class RestoreCommand
                 cluster,
                 cluster.Members[0].Id,
                 ClusterFile.GetDataDirectory(path, cluster.Members[0]),
-                IsSecure: false,
+                UsesPeerTls: false,
                 EtcdClusterName: null,
                 path,
                 $"ordo up --data {data}"
@@ -262,13 +275,13 @@ internal static class RestoreCommand
                 System.IO.Path.GetFullPath(data),
                 options.TlsFiles.CaPath.Length > 0,
                 options.LogBackendName == "etcd" ? options.ClusterName : null,
-                ConfigPath: null,
+                ConfigPathToWrite: null,
                 $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
                     + "empty directory and without --bootstrap"
             );
         }
 
-        public void EnsureEmpty()
+        public void EnsureEmptyOrInterruptedRestore()
         {
             // A newly formatted ext4 volume contains lost+found and nothing else.
             if (
@@ -280,14 +293,16 @@ internal static class RestoreCommand
             }
 
             // An interrupted restore can be repeated. The member's own directory is checked once it is locked.
-            var canRepeat = ConfigPath is null
-                ? PendingRestore.ExistsInDirectory(MemberDataDirectory)
-                : Directory.Exists(MemberDataDirectory)
-                    && (PendingRestore.ExistsInDirectory(MemberDataDirectory) || !File.Exists(ConfigPath))
+            var canRepeat = ConfigPathToWrite is null
+                ? PendingRestore.ExistsInDirectory(FirstMemberDataDirectory)
+                : Directory.Exists(FirstMemberDataDirectory)
+                    && (PendingRestore.ExistsInDirectory(FirstMemberDataDirectory) || !File.Exists(ConfigPathToWrite))
                     && Directory
                         .EnumerateDirectories(DataDirectory)
                         .Select(System.IO.Path.GetFileName)
-                        .All(name => name == "lost+found" || name == System.IO.Path.GetFileName(MemberDataDirectory));
+                        .All(name =>
+                            name == "lost+found" || name == System.IO.Path.GetFileName(FirstMemberDataDirectory)
+                        );
             if (!canRepeat)
             {
                 throw new CommandException($"'{DataDirectory}' is in use. Give --data an empty directory.");
@@ -303,26 +318,26 @@ internal static class RestoreCommand
             Func<(Guid SourceClusterId, OrdoState State, ClusterConfiguration Configuration)> prepare
         )
         {
-            var created = new[] { MemberDataDirectory, System.IO.Path.GetFullPath(DataDirectory) }
+            var created = new[] { FirstMemberDataDirectory, System.IO.Path.GetFullPath(DataDirectory) }
                 .Distinct()
                 .Where(path => !Directory.Exists(path))
                 .ToList();
             using var restore = PendingRestore.Begin(
-                PosixDisk.CreateDirectory(MemberDataDirectory),
-                MemberDataDirectory
+                PosixDisk.CreateDirectory(FirstMemberDataDirectory),
+                FirstMemberDataDirectory
             );
             try
             {
                 var prepared = prepare();
                 restore.WriteMemberFiles(
-                    new MemberId(MemberId),
+                    new MemberId(FirstMemberId),
                     prepared.Configuration,
                     prepared.State,
                     prepared.SourceClusterId
                 );
-                if (ConfigPath is not null)
+                if (ConfigPathToWrite is not null)
                 {
-                    ClusterFile.Save(ConfigPath);
+                    ClusterFile.Save(ConfigPathToWrite);
                     new PosixDisk(DataDirectory).FlushDirectory();
                 }
 

@@ -8,9 +8,9 @@ namespace Ordo.Cli.Commands;
 /// <summary>The options that lift the fences of a restored cluster.</summary>
 internal sealed class RestoreFenceReleaseOptions
 {
-    private static readonly char[] Separators = ['=', ' ', '\t', ',', ';'];
+    private static readonly char[] NameAndNumberSeparators = ['=', ' ', '\t', ',', ';'];
 
-    private readonly Option<string[]> _continueAboveOption = new("--above")
+    private readonly Option<string[]> _lastUsedNumbersOption = new("--above")
     {
         Description =
             "The last id of a sequence that is in use: it goes on above it. With a format the last number as "
@@ -19,13 +19,13 @@ internal sealed class RestoreFenceReleaseOptions
         AllowMultipleArgumentsPerToken = false,
     };
 
-    private readonly Option<long?> _advanceByOption = CliOptions.IntegerOption(
+    private readonly Option<long?> _skipIdCountOption = CliOptions.IntegerOption(
         "--advance",
         "All others that the backup knows leave out so many ids.",
         1,
         long.MaxValue
     );
-    private readonly Option<bool> _assumeCompleteOption = new("--assume-complete")
+    private readonly Option<bool> _assumeBackupCompleteOption = new("--assume-complete")
     {
         Description = "Nothing was given since the backup: all others go on as it says.",
     };
@@ -46,7 +46,7 @@ internal sealed class RestoreFenceReleaseOptions
         AllowMultipleArgumentsPerToken = false,
     };
 
-    private readonly Option<string[]> _neverUsedOption = new("--never-used")
+    private readonly Option<string[]> _neverUsedSequencesOption = new("--never-used")
     {
         Description = "Release this sequence because it has never issued a number. Can be repeated.",
         HelpName = "NAME",
@@ -55,19 +55,22 @@ internal sealed class RestoreFenceReleaseOptions
 
     public void AddTo(CliCommand command)
     {
-        command.Add(_continueAboveOption);
-        command.Add(_neverUsedOption);
-        command.Add(_advanceByOption);
-        command.Add(_assumeCompleteOption);
+        command.Add(_lastUsedNumbersOption);
+        command.Add(_neverUsedSequencesOption);
+        command.Add(_skipIdCountOption);
+        command.Add(_assumeBackupCompleteOption);
         command.Add(_allowNewNamesOption);
         command.Add(_allowNewPeriodsOption);
     }
 
     /// <summary>What is to be released, single sequences first; empty when nothing was said.</summary>
     /// <exception cref="CommandException">Something of it makes no sense; the line says what.</exception>
-    public IReadOnlyList<ReleaseFenceCommand> Parse(ParseResult parsed)
+    public IReadOnlyList<ReleaseFenceCommand> ParseReleaseCommands(ParseResult parsed)
     {
-        var (advance, assumeComplete) = (parsed.GetValue(_advanceByOption), parsed.GetValue(_assumeCompleteOption));
+        var (advance, assumeComplete) = (
+            parsed.GetValue(_skipIdCountOption),
+            parsed.GetValue(_assumeBackupCompleteOption)
+        );
         if (advance is not null && assumeComplete)
         {
             throw new CommandException(
@@ -76,13 +79,13 @@ internal sealed class RestoreFenceReleaseOptions
             );
         }
 
-        var releases = (parsed.GetValue(_continueAboveOption) ?? [])
+        var releases = (parsed.GetValue(_lastUsedNumbersOption) ?? [])
             .SelectMany(ReadLastIssuedNumbers)
             .GroupBy(entry => entry.Name, entry => entry.Number)
             .Select(CreateReleaseFenceCommand)
             .ToList();
 
-        foreach (var name in parsed.GetValue(_neverUsedOption) ?? [])
+        foreach (var name in parsed.GetValue(_neverUsedSequencesOption) ?? [])
         {
             releases.Add(new ReleaseFenceCommand(EnsureValidName(name)) { IsSequenceNeverUsed = true });
         }
@@ -114,17 +117,17 @@ internal sealed class RestoreFenceReleaseOptions
         release switch
         {
             { LastUsedId: > 0 } when !exists =>
-                $"{release.Name} stays removed; to use it again, create it and then state its last ID again",
+                $"{release.SequenceName} stays removed; to use it again, create it and then state its last ID again",
             { LastUsedId: > 0 } when !existed =>
-                $"{release.Name} did not exist and was created with start 1, step 1 and no format; its next ID is "
-                    + $"{release.LastUsedId + 1}. For other settings, run 'ordo seq rm {release.Name}', create it with "
+                $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; its next ID is "
+                    + $"{release.LastUsedId + 1}. For other settings, run 'ordo seq rm {release.SequenceName}', create it with "
                     + "'ordo seq create', and then release it again.",
-            { AllowNewNamesOrPeriods: true, Name: "" } => "new sequence names are allowed",
-            { AllowNewNamesOrPeriods: true } => $"new periods of {release.Name} are allowed",
+            { AllowNewNamesOrPeriods: true, SequenceName: "" } => "new sequence names are allowed",
+            { AllowNewNamesOrPeriods: true } => $"new periods of {release.SequenceName} are allowed",
             { LastUsedNumbers.Count: > 0 } =>
-                $"{release.Name} goes on above {string.Join(" and ", release.LastUsedNumbers)}; this does not release "
+                $"{release.SequenceName} goes on above {string.Join(" and ", release.LastUsedNumbers)}; this does not release "
                     + "its other periods, including future ones (see --allow-new-periods)",
-            { Name.Length: > 0 } => $"{release.Name} goes on",
+            { SequenceName.Length: > 0 } => $"{release.SequenceName} goes on",
             { SkipIdCount: > 0 } =>
                 "all sequences of the backup go on, except those with a format and those that were already "
                     + "fenced in the backup; this does not allow new names (see --allow-new-names)",
@@ -132,7 +135,7 @@ internal sealed class RestoreFenceReleaseOptions
         };
 
     private static string EnsureValidName(string name) =>
-        SequenceName.Validate(name) is { } error
+        ResourceNameRules.Validate(name) is { } error
             ? throw new CommandException(error, CommandException.UsageExitCode)
             : name;
 
@@ -180,7 +183,11 @@ internal sealed class RestoreFenceReleaseOptions
 
     private static (string Name, string Number) ParseLastIssuedLine(string line, string source)
     {
-        var parts = line.Split(Separators, 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var parts = line.Split(
+            NameAndNumberSeparators,
+            2,
+            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
+        );
         return
             parts.Length == 2
             && parts[1].Any(char.IsAsciiDigit)

@@ -33,7 +33,7 @@ internal static partial class RestoreFenceReleaseWarning
         foreach (var number in tooLow)
         {
             StandardError.WriteLine(
-                $"Warning: '{release.Name}' is already past {number}, so your records may be outdated. "
+                $"Warning: '{release.SequenceName}' is already past {number}, so your records may be outdated. "
                     + "Check them before the next request, and state a higher number if one is in use."
             );
         }

@@ -34,7 +34,7 @@ internal static class RestoreReport
         if (newAdminToken is not null)
         {
             output.WriteLine(
-                $"All users were dropped. The token of the new user '{RestoreUserOptions.NewAdminName}' is shown only once:"
+                $"All users were dropped. The token of the new user '{RestoreDropUserOptions.NewAdminName}' is shown only once:"
             );
             output.WriteLine($"  {newAdminToken}");
             output.WriteLine("Certificates from before this restore identify no user. Issue new ones.");
@@ -95,18 +95,20 @@ internal static class RestoreReport
 
     private static string FormatRestoreFence(RestoreFence fence, OrdoState state)
     {
-        if (fence.TargetName.Length == 0)
+        if (fence.SequenceName.Length == 0)
         {
             return "every sequence name that the backup does not know";
         }
 
-        if (state.Registers.DescribeRegister(fence.TargetName) is not { } register)
+        if (state.Registers.DescribeRegister(fence.SequenceName) is not { } register)
         {
-            return state.Sequences.TryGet(fence.TargetName, out _) ? fence.TargetName : $"{fence.TargetName} (removed)";
+            return state.Sequences.TryGet(fence.SequenceName, out _)
+                ? fence.SequenceName
+                : $"{fence.SequenceName} (removed)";
         }
 
-        return fence.PeriodStart is { } period
-            ? $"{fence.TargetName}: period {register.PeriodRule.GetPeriodName(period)}"
-            : $"{fence.TargetName}: every period that the backup does not know";
+        return fence.PeriodStartDate is { } period
+            ? $"{fence.SequenceName}: period {register.PeriodRule.GetPeriodName(period)}"
+            : $"{fence.SequenceName}: every period that the backup does not know";
     }
 }

@@ -16,14 +16,14 @@ internal static class SeqCommand
         new("seq", "Lists, creates, shows, changes and removes sequences.", "ordo seq ls", "ordo seq show invoices")
         {
             CreateListCommand(),
-            CreateCreateCommand(),
+            CreateNewSequenceCommand(),
             CreateShowCommand(),
-            CreateSetCommand(),
+            CreateChangeSettingsCommand(),
             CreateReleaseFenceCommand(),
             CreateRemoveCommand(),
-            NumberRegisterCommands.CreateRegisterCommand(),
+            NumberRegisterCommands.CreatePrintOrArchiveRegisterCommand(),
             NumberRegisterCommands.CreateVoidNumberCommand(),
-            NumberRegisterCommands.CreateClosePeriodCommand(),
+            NumberRegisterCommands.CreateCloseOrReopenPeriodCommand(),
             NumberRegisterCommands.CreateReconcileCommand(),
         };
 
@@ -49,18 +49,18 @@ internal static class SeqCommand
             foreach (var sequence in response.GetArrayItems("sequences"))
             {
                 table.AddRow(
-                    sequence.GetDisplayText("name"),
-                    sequence.GetDisplayText("last"),
-                    sequence.GetDisplayText("step")
+                    sequence.GetPropertyDisplayText("name"),
+                    sequence.GetPropertyDisplayText("last"),
+                    sequence.GetPropertyDisplayText("step")
                 );
             }
 
-            table.Write();
+            table.WriteToConsole();
         });
         return command;
     }
 
-    private static CliCommand CreateCreateCommand()
+    private static CliCommand CreateNewSequenceCommand()
     {
         var name = CreateNameArgument();
         var start = new Option<string[]>("--start")
@@ -76,7 +76,9 @@ internal static class SeqCommand
             1,
             SequenceRules.MaxStep
         );
-        var retention = DurationOption.ForKeyRetention("How long keys are kept; 7 days when it is not given.");
+        var retention = DurationOption.ForIdempotencyKeyRetention(
+            "How long keys are kept; 7 days when it is not given."
+        );
         var format = CreateFormatOption(
             "How its numbers are printed, each with a line in a register: {id} or {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy}, {end:yy}."
         );
@@ -189,7 +191,7 @@ internal static class SeqCommand
 
             foreach (var period in response.GetArrayItems("periods"))
             {
-                var closed = period.GetDisplayText("closed") is not "-" and var closedAt
+                var closed = period.GetPropertyDisplayText("closed") is not "-" and var closedAt
                     ? $", closed on {closedAt[..10]}"
                     : "";
                 var archived = period.GetRequiredInt64("keptFrom") - period.GetRequiredInt64("start")
@@ -197,21 +199,21 @@ internal static class SeqCommand
                         and var archivedCount
                     ? $", {archivedCount} archived"
                     : "";
-                var last = period.GetDisplayText("lastText") is not "-" and var text
+                var last = period.GetPropertyDisplayText("lastText") is not "-" and var text
                     ? $"last {text}"
-                    : $"begins with {period.GetDisplayText("start")}";
+                    : $"begins with {period.GetPropertyDisplayText("start")}";
                 Console.Out.WriteLine(
-                    $"{period.GetDisplayText("period")}: {last}, {period.GetDisplayText("voids")} void{archived}{closed}"
+                    $"{period.GetPropertyDisplayText("period")}: {last}, {period.GetPropertyDisplayText("voids")} void{archived}{closed}"
                 );
             }
         });
         return command;
     }
 
-    private static CliCommand CreateSetCommand()
+    private static CliCommand CreateChangeSettingsCommand()
     {
         var name = CreateNameArgument();
-        var retention = DurationOption.ForKeyRetention(
+        var retention = DurationOption.ForIdempotencyKeyRetention(
             "How long keys are kept that come from now on. None goes before one that came earlier."
         );
         var format = CreateFormatOption("How numbers are printed from the next period on.");
@@ -250,7 +252,7 @@ internal static class SeqCommand
                             Body = JsonText.Serialize(new { Format = newFormat }),
                         }
                     );
-                var from = changed.GetArrayItems("formats").LastOrDefault().GetDisplayText("from");
+                var from = changed.GetArrayItems("formats").LastOrDefault().GetPropertyDisplayText("from");
                 changed.PrintAsJsonOrText(
                     parsed.GetValue(json),
                     $"{sequence} prints {newFormat}{(from == "-" ? "" : $" from {from} on")}"
@@ -293,7 +295,7 @@ internal static class SeqCommand
         options.AddTo(command);
         command.SetAction(parsed =>
         {
-            var releases = options.Parse(parsed);
+            var releases = options.ParseReleaseCommands(parsed);
             if (releases.Count == 0)
             {
                 throw new CommandException(
@@ -331,7 +333,7 @@ internal static class SeqCommand
                         release,
                         sequence.GetRequiredInt64("last"),
                         sequence.GetRequiredInt64("step"),
-                        periods.Select(period => period.GetDisplayText("lastText"))
+                        periods.Select(period => period.GetPropertyDisplayText("lastText"))
                     );
                 }
             }
@@ -353,7 +355,7 @@ internal static class SeqCommand
     }
 
     private static CliCommand CreateRemoveCommand() =>
-        RemoveCliCommand.Create(
+        RemoveSequenceOrTopicCommand.Create(
             "sequence",
             "its keys",
             CreateNameArgument(),
@@ -369,13 +371,13 @@ internal static class SeqCommand
             "periods" => null,
             "formats" => sequence.GetArrayItems("formats").Count() < 2
                 ? null
-                : $"formats: {string.Join(", then ", sequence.GetArrayItems("formats").Select(item => item.GetDisplayText("from") == "-" ? item.GetDisplayText("format") : $"{item.GetDisplayText("format")} from {item.GetDisplayText("from")} on"))}",
-            "period" => $"starts again each: {sequence.GetDisplayText(property)}",
-            "yearBegins" => sequence.GetDisplayText(property) == "01-01"
+                : $"formats: {string.Join(", then ", sequence.GetArrayItems("formats").Select(item => item.GetPropertyDisplayText("from") == "-" ? item.GetPropertyDisplayText("format") : $"{item.GetPropertyDisplayText("format")} from {item.GetPropertyDisplayText("from")} on"))}",
+            "period" => $"starts again each: {sequence.GetPropertyDisplayText(property)}",
+            "yearBegins" => sequence.GetPropertyDisplayText(property) == "01-01"
                 ? null
-                : $"a year begins on: {sequence.GetDisplayText(property)}",
-            "chronological" => sequence.GetDisplayText(property) == "True" ? "chronological: yes" : null,
-            _ => $"{property}: {sequence.GetDisplayText(property)}",
+                : $"a year begins on: {sequence.GetPropertyDisplayText(property)}",
+            "chronological" => sequence.GetPropertyDisplayText(property) == "True" ? "chronological: yes" : null,
+            _ => $"{property}: {sequence.GetPropertyDisplayText(property)}",
         };
 
     /// <summary>Reads starts such as 1000 and 2026=1236.</summary>

@@ -50,7 +50,7 @@ internal static class ServeCommand
             CustomParser = ParseKeyValuePairs,
         };
         var json = CliOptions.JsonOption();
-        var withParent = ParentWatcher.CreateOption();
+        var withParent = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "serve",
             "Runs one member.",
@@ -78,8 +78,8 @@ internal static class ServeCommand
                 Add("data", parsed.GetValue(data));
                 Add("bootstrap", parsed.GetValue(bootstrap) ? "true" : null);
                 Add("insecure", parsed.GetValue(insecure) ? "true" : null);
-                Add(Settings.LogBackend.Key, parsed.GetValue(backend));
-                Add(Settings.EtcdServers.Key, parsed.GetValue(etcd));
+                Add(SettingDefinitions.LogBackend.Key, parsed.GetValue(backend));
+                Add(SettingDefinitions.EtcdServers.Key, parsed.GetValue(etcd));
                 foreach (var (key, value) in parsed.GetValue(set) ?? [])
                 {
                     Add(key, value);
@@ -140,10 +140,14 @@ internal static class ServeCommand
                 var options = configuration.ToOptions();
                 Action<ListenAddresses> onListening =
                     isChild ? _ => { }
-                    : json ? PrintListeningAsJson
-                    : PrintListening;
+                    : json ? PrintListenAddressesAsJson
+                    : PrintListenAddresses;
                 onListening += _ => new SystemdNotifier().Notify(ServiceState.Ready); // Says nothing where no systemd waits for it.
-                return await ServerProcess.RunAsync(options, onListening, ParentWatcher.Watch(isChild));
+                return await ServerProcess.RunAsync(
+                    options,
+                    onListening,
+                    ParentWatcher.CreateStdinClosedToken(isChild)
+                );
             }
 
             PrintConfiguration(configuration.GetEffectiveSettings(), json);
@@ -155,12 +159,12 @@ internal static class ServeCommand
         }
     }
 
-    private static void PrintListening(ListenAddresses listening) =>
+    private static void PrintListenAddresses(ListenAddresses listening) =>
         Console.Error.WriteLine(
             $"ordo: member {listening.MemberId} listens at {listening.ApiAddress} (API) and {listening.PeerAddress} (other members)"
         );
 
-    private static void PrintListeningAsJson(ListenAddresses listening) =>
+    private static void PrintListenAddressesAsJson(ListenAddresses listening) =>
         Console.Out.WriteLine(
             JsonSerializer.Serialize(
                 new

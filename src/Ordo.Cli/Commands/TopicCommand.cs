@@ -22,12 +22,12 @@ internal static class TopicCommand
             TopicPublishCommand.Create(),
             TopicReadCommand.Create(),
             CreateListCommand(),
-            CreateCreateCommand(),
+            CreateNewTopicCommand(),
             CreateShowCommand(),
-            CreateSetCommand(),
+            CreateSetRetentionCommand(),
             CreateSetConsumerOffsetCommand(),
             CreateSkipMessageCommand(),
-            RemoveCliCommand.Create(
+            RemoveSequenceOrTopicCommand.Create(
                 "topic",
                 "its messages",
                 CreateNameArgument(),
@@ -58,19 +58,19 @@ internal static class TopicCommand
             foreach (var topic in response.GetArrayItems("topics"))
             {
                 table.AddRow(
-                    topic.GetDisplayText("name"),
-                    topic.GetDisplayText("first"),
-                    topic.GetDisplayText("last"),
-                    topic.GetDisplayText("bytes")
+                    topic.GetPropertyDisplayText("name"),
+                    topic.GetPropertyDisplayText("first"),
+                    topic.GetPropertyDisplayText("last"),
+                    topic.GetPropertyDisplayText("bytes")
                 );
             }
 
-            table.Write();
+            table.WriteToConsole();
         });
         return command;
     }
 
-    private static CliCommand CreateCreateCommand()
+    private static CliCommand CreateNewTopicCommand()
     {
         var (name, retention, servers, json) = (
             CreateNameArgument(),
@@ -110,7 +110,7 @@ internal static class TopicCommand
         return command;
     }
 
-    private static CliCommand CreateSetCommand()
+    private static CliCommand CreateSetRetentionCommand()
     {
         var (name, retention, servers, json) = (
             CreateNameArgument(),
@@ -143,7 +143,7 @@ internal static class TopicCommand
                         Body = retention.ToRequestBody(parsed),
                     }
                 );
-            PrintTopic(response, parsed.GetValue(json));
+            PrintTopicDetails(response, parsed.GetValue(json));
         });
         return command;
     }
@@ -162,7 +162,7 @@ internal static class TopicCommand
             json,
         };
         command.SetAction(parsed =>
-            PrintTopic(
+            PrintTopicDetails(
                 parsed
                     .CreateApiClient(servers)
                     .Send(new ApiRequest("GET", $"/v1/topics/{parsed.GetRequiredValue(name)}")),
@@ -242,7 +242,7 @@ internal static class TopicCommand
         return command;
     }
 
-    private static void PrintTopic(JsonElement topic, bool json)
+    private static void PrintTopicDetails(JsonElement topic, bool json)
     {
         if (json)
         {
@@ -252,7 +252,7 @@ internal static class TopicCommand
 
         foreach (var name in new[] { "name", "id", "first", "last", "bytes", "checkpoint" })
         {
-            Console.Out.WriteLine($"{name}: {topic.GetDisplayText(name)}");
+            Console.Out.WriteLine($"{name}: {topic.GetPropertyDisplayText(name)}");
         }
 
         var retention = topic.GetRequiredProperty("limits", JsonValueKind.Object);
@@ -308,7 +308,7 @@ internal static class TopicCommand
                 long.MaxValue
             );
 
-        public Option<long?> MaxAgeOption { get; } = DurationOption.ForMaxAge("How long a message is kept.");
+        public Option<long?> MaxAgeOption { get; } = DurationOption.ForMaxMessageAge("How long a message is kept.");
 
         public Option<bool?> RequireCheckpointOption { get; } =
             new("--require-checkpoint")

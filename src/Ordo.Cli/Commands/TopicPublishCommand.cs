@@ -75,7 +75,7 @@ internal static class TopicPublishCommand
 
         public long Publish(ReadOnlyMemory<byte> bytes, string? key, string query = "") =>
             client
-                .SendIdempotent(
+                .SendWithIdempotencyKey(
                     new ApiRequest("POST", $"/v1/topics/{topic}/messages{query}")
                     {
                         IdempotencyKey = key,

@@ -13,7 +13,7 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class TopicReadCommand
 {
-    private static readonly TimeSpan TopicPollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan TopicCreationPollInterval = TimeSpan.FromMilliseconds(250);
 
     public static CliCommand Create()
     {
@@ -72,7 +72,11 @@ internal static class TopicReadCommand
     /// </summary>
     private static void ReadAndPrintMessages(ApiClient client, ReadOptions options, string? from)
     {
-        var topic = GetTopic(client, options.TopicName, waitForTopic: options.Follow && from is null or "1");
+        var topic = FetchOrWaitForTopicInfo(
+            client,
+            options.TopicName,
+            waitForTopic: options.Follow && from is null or "1"
+        );
         var last = topic.GetRequiredInt64("last");
         if (long.TryParse(from, CultureInfo.InvariantCulture, out var offset))
         {
@@ -94,7 +98,7 @@ internal static class TopicReadCommand
                 output.WriteLine(options.PrintAsJson ? message.GetRawText() : FormatMessage(message))
             );
             output.Flush();
-            request = options.CreateRequest(page.GetDisplayText("cursor"));
+            request = options.CreateRequest(page.GetPropertyDisplayText("cursor"));
             hasRead = true;
             isDone = !options.Follow && (messages.Count == 0 || page.GetRequiredInt64("next") > last);
         }
@@ -105,7 +109,7 @@ internal static class TopicReadCommand
         }
     }
 
-    private static JsonElement GetTopic(ApiClient client, string name, bool waitForTopic)
+    private static JsonElement FetchOrWaitForTopicInfo(ApiClient client, string name, bool waitForTopic)
     {
         for (var isFirstAttempt = true; ; isFirstAttempt = false)
         {
@@ -124,7 +128,7 @@ internal static class TopicReadCommand
                     StandardError.WriteLine($"The topic '{name}' does not exist yet. Waiting for it.");
                 }
 
-                Thread.Sleep(TopicPollInterval);
+                Thread.Sleep(TopicCreationPollInterval);
             }
         }
     }
@@ -158,7 +162,7 @@ internal static class TopicReadCommand
     }
 
     private static string FormatMessage(JsonElement message) =>
-        $"{message.GetDisplayText("offset")}\t{LineSanitizer.Sanitize(message.GetDisplayText(message.TryGetProperty("data", out _) ? "data" : "base64"))}";
+        $"{message.GetPropertyDisplayText("offset")}\t{LineSanitizer.Sanitize(message.GetPropertyDisplayText(message.TryGetProperty("data", out _) ? "data" : "base64"))}";
 
     private sealed record ReadOptions(string TopicName, bool Follow, string? ConsumerName, bool PrintAsJson)
     {

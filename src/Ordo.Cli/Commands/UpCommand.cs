@@ -85,16 +85,16 @@ internal static class UpCommand
 
             if (
                 parsed.GetValue(etcd) is { } servers
-                && !(servers.Trim(',', ' ').Length > 0 && Settings.EtcdServers.IsValid(servers))
+                && !(servers.Trim(',', ' ').Length > 0 && SettingDefinitions.EtcdServers.IsValidValue(servers))
             )
             {
                 throw new CommandException(
-                    $"--etcd is '{servers}'; allowed: {Settings.EtcdServers.AllowedValuesText}.",
+                    $"--etcd is '{servers}'; allowed: {SettingDefinitions.EtcdServers.AllowedValuesText}.",
                     CommandException.UsageExitCode
                 );
             }
 
-            using var folder = LocalClusterDirectory.Open(
+            using var folder = LocalClusterDirectory.OpenOrCreate(
                 parsed.GetRequiredValue(data),
                 (int?)parsed.GetValue(members),
                 (int?)parsed.GetValue(basePort),
@@ -102,12 +102,12 @@ internal static class UpCommand
                 parsed.GetValue(etcd)
             );
             var directory = Path.GetDirectoryName(folder.ConfigPath)!;
-            IClusterReporter reporter = parsed.GetValue(json)
-                ? new JsonClusterReporter(directory)
-                : new TextClusterReporter(directory);
+            IClusterEventReporter reporter = parsed.GetValue(json)
+                ? new JsonClusterEventReporter(directory)
+                : new TextClusterEventReporter(directory);
             await RunAsync(
                 folder,
-                new BestEffortClusterReporter(reporter),
+                new BestEffortClusterEventReporter(reporter),
                 parsed.GetValue(processes),
                 parsed.GetValue(restart)
             );
@@ -117,7 +117,7 @@ internal static class UpCommand
 
     private static async Task RunAsync(
         LocalClusterDirectory folder,
-        IClusterReporter reporter,
+        IClusterEventReporter reporter,
         bool processes,
         bool restart
     )
@@ -133,9 +133,13 @@ internal static class UpCommand
         Func<ClusterFileMember, Task<IRunningMember>> start = processes
             ? member => Task.FromResult<IRunningMember>(MemberProcess.Start(commandLine, member))
             : member => InProcessMember.StartAsync(LoadMemberOptions(folder, member), loggers);
-        var monitor = new StartupMonitor(folder.ClusterFile.Members, MemberReadiness.WaitUntilReadyAsync, reporter);
+        var monitor = new ClusterStartupMonitor(
+            folder.ClusterFile.Members,
+            MemberReadiness.WaitUntilReadyAsync,
+            reporter
+        );
         await new LocalCluster(folder.ClusterFile.Members, start, commandLine, reporter, monitor, restart).RunAsync(
-            stop.Token
+            stop.ShutdownToken
         );
     }
 

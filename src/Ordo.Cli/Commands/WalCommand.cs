@@ -10,7 +10,7 @@ namespace Ordo.Cli.Commands;
 /// </summary>
 internal static class WalCommand
 {
-    private const string PathHint = "Give the directory of one member's data, such as ordo-data/member-1.";
+    private const string InvalidPathHint = "Give the directory of one member's data, such as ordo-data/member-1.";
 
     public static CliCommand Create()
     {
@@ -44,7 +44,7 @@ internal static class WalCommand
         var directory = file is null ? path : Path.GetDirectoryName(Path.GetFullPath(path))!;
         if (!Directory.Exists(directory))
         {
-            throw new CommandException($"There is no '{path}'. {PathHint}");
+            throw new CommandException($"There is no '{path}'. {InvalidPathHint}");
         }
 
         using var output = StandardOutput.OpenBuffered();
@@ -70,6 +70,6 @@ internal static class WalCommand
             }
         }
 
-        return hasItems ? 0 : throw new CommandException($"There is no log in '{path}'. {PathHint}");
+        return hasItems ? 0 : throw new CommandException($"There is no log in '{path}'. {InvalidPathHint}");
     }
 }

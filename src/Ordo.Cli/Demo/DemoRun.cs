@@ -29,7 +29,7 @@ internal sealed class DemoRun(
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan RenderInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan KilledMemberRestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// How long the demo waits for a leader, and a caller for an ID. On an overloaded machine a failover can exceed the
@@ -37,7 +37,7 @@ internal sealed class DemoRun(
     /// </summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly DemoStatistics _statistics = new(new SampleRecorder(MaxIds, CallerCount), CallerCount);
+    private readonly DemoStatistics _statistics = new(new IdAndLatencyRecorder(MaxIds, CallerCount), CallerCount);
     private readonly List<FailoverResult> _failovers = [];
     private volatile ClusterInfo? _clusterInfo;
     private volatile ClusterFileMember? _killedMember;
@@ -75,7 +75,7 @@ internal sealed class DemoRun(
         using var scenario = CancellationTokenSource.CreateLinkedTokenSource(stop, stopSource.Token);
         var monitorTask = MonitorAndRenderClusterAsync(observer);
         var callersTask = new DemoCallers(_statistics, stopSource).RunAsync(
-            Enumerable.Range(0, CallerCount).Select(caller => CreateCaller(clients[caller % MemberCount]))
+            Enumerable.Range(0, CallerCount).Select(caller => CreateNextIdRequester(clients[caller % MemberCount]))
         );
         try
         {
@@ -101,7 +101,7 @@ internal sealed class DemoRun(
         return new DemoResult(_statistics.IdCount, _failovers, _statistics.FindMissingOrDuplicateId());
     }
 
-    private static Func<Task<long>> CreateCaller(OrdoClient client)
+    private static Func<Task<long>> CreateNextIdRequester(OrdoClient client)
     {
         var sequence = client.GetSequence(SequenceName);
         return () => sequence.NextAsync().AsTask();
@@ -113,13 +113,13 @@ internal sealed class DemoRun(
         for (var kill = 0; kill < plan.KillCount; kill++)
         {
             await Task.Delay(plan.KillInterval, stop);
-            await KillLeaderAsync(stop);
+            await KillLeaderMeasureAndRestartAsync(stop);
         }
 
         await Task.Delay(plan.KillInterval, stop);
     }
 
-    private async Task KillLeaderAsync(CancellationToken stop)
+    private async Task KillLeaderMeasureAndRestartAsync(CancellationToken stop)
     {
         // On a slow machine the callers may still be connecting. A kill before that would not measure a failover.
         await WaitUntilAllCallersAreServedAsync(since: Stopwatch.GetTimestamp(), stop);
@@ -132,11 +132,11 @@ internal sealed class DemoRun(
         var leader = await WaitForLeaderAsync(excludedId: victim.Id, stop);
         await WaitUntilAllCallersAreServedAsync(since: killedAt, stop);
 
-        var (failoverTime, longestWait) = (_statistics.GetLongestStall(), _statistics.GetLongestCallerWait());
+        var (failoverTime, longestWait) = (_statistics.GetLongestGapBetweenIds(), _statistics.GetLongestCallerWait());
         WriteEventToView(
             $"next id after {failoverTime.TotalMilliseconds:F0} ms; longest wait of a caller {longestWait.TotalMilliseconds:F0} ms; member {leader.Id} leads"
         );
-        await Task.Delay(RestartDelay, stop);
+        await Task.Delay(KilledMemberRestartDelay, stop);
         cluster.StartMember(victim);
         _killedMember = null;
         var startedAt = Stopwatch.GetTimestamp();

@@ -6,22 +6,22 @@ namespace Ordo.Cli.Demo;
 /// <summary>One kill of a leader and what came of it.</summary>
 internal sealed record FailoverResult(
     int KilledMemberId,
-    TimeSpan FailoverTime,
+    TimeSpan LongestGapBetweenIds,
     TimeSpan LongestCallerWait,
     int NewLeaderId,
-    TimeSpan MemberRestartTime
+    TimeSpan RestartToReadyDuration
 );
 
 internal sealed record DemoMember(int Id, string Role, int ProcessId);
 
 /// <summary>What callers got so far, and how long they waited for it. Any thread may use it.</summary>
-internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
+internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
 {
     private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly Lock _lock = new();
     private readonly long[] _lastRequestedAtByCaller = new long[callers];
     private long _lastIdReceivedAt = Stopwatch.GetTimestamp();
-    private TimeSpan _longestStall;
+    private TimeSpan _longestGapBetweenIds;
     private TimeSpan _longestCallerWait;
     private long _highestId;
 
@@ -44,7 +44,7 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
                 Stopwatch.GetElapsedTime(_lastIdReceivedAt, now),
                 Stopwatch.GetElapsedTime(requestedAt, now)
             );
-            _longestStall = stall > _longestStall ? stall : _longestStall;
+            _longestGapBetweenIds = stall > _longestGapBetweenIds ? stall : _longestGapBetweenIds;
             _longestCallerWait = wait > _longestCallerWait ? wait : _longestCallerWait;
             _lastIdReceivedAt = now;
             _lastRequestedAtByCaller[caller] = requestedAt;
@@ -68,17 +68,17 @@ internal sealed class DemoStatistics(SampleRecorder recorder, int callers)
     {
         lock (_lock)
         {
-            (_longestStall, _longestCallerWait) = (TimeSpan.Zero, TimeSpan.Zero);
+            (_longestGapBetweenIds, _longestCallerWait) = (TimeSpan.Zero, TimeSpan.Zero);
         }
     }
 
     /// <summary>The longest time without an id since <see cref="ResetWaitTimes"/>, the present one included.</summary>
-    public TimeSpan GetLongestStall()
+    public TimeSpan GetLongestGapBetweenIds()
     {
         lock (_lock)
         {
             var current = Stopwatch.GetElapsedTime(_lastIdReceivedAt);
-            return current > _longestStall ? current : _longestStall;
+            return current > _longestGapBetweenIds ? current : _longestGapBetweenIds;
         }
     }
 

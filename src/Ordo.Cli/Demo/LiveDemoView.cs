@@ -13,7 +13,7 @@ internal sealed class LiveDemoView : IDemoView
 
     private readonly Lock _lock = new();
     private readonly Queue<string> _eventLines = new();
-    private readonly TaskCompletionSource _closeSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _endDisplaySource = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _displayTask;
     private IRenderable _frame = new Text("starting three members");
     private LiveDisplayContext? _displayContext;
@@ -24,7 +24,7 @@ internal sealed class LiveDemoView : IDemoView
             .StartAsync(context =>
             {
                 _displayContext = context;
-                return _closeSignal.Task;
+                return _endDisplaySource.Task;
             });
 
     public void WriteEvent(TimeSpan elapsed, string message)
@@ -50,7 +50,7 @@ internal sealed class LiveDemoView : IDemoView
 
     public async ValueTask DisposeAsync()
     {
-        _closeSignal.TrySetResult();
+        _endDisplaySource.TrySetResult();
         await _displayTask;
     }
 

@@ -26,18 +26,18 @@ internal sealed class LabWebAssets : IDisposable
         InjectedBugsPath,
     ];
 
-    private static readonly TimeSpan BuildExitTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan CanceledBuildExitTimeout = TimeSpan.FromSeconds(2);
 
     private readonly string? _sourceRoot;
     private readonly SemaphoreSlim _buildLock = new(1);
 
     private LabWebAssets(string folder, string? sourceRoot)
     {
-        Folder = folder;
+        WebRootPath = folder;
         _sourceRoot = sourceRoot;
     }
 
-    public string Folder { get; }
+    public string WebRootPath { get; }
 
     public static async Task<LabWebAssets> FindOrBuildAsync(string? folder, CancellationToken stop)
     {
@@ -62,7 +62,7 @@ internal sealed class LabWebAssets : IDisposable
                 $"This program has no sources around it: unpack lab.zip of the release, and name its folder: {ProgramName.AsInvoked} lab FOLDER.",
                 CommandException.UsageExitCode
             )
-            : new LabWebAssets(await BuildAsync(root, stop), root);
+            : new LabWebAssets(await BuildIfSourcesChangedAsync(root, stop), root);
     }
 
     /// <summary>
@@ -96,10 +96,10 @@ internal sealed class LabWebAssets : IDisposable
         await _buildLock.WaitAsync(stop);
         try
         {
-            if (!File.Exists(Folder + path))
+            if (!File.Exists(WebRootPath + path))
             {
                 StandardError.WriteLine($"building the lab with injected bug {bugName}, which takes half a minute");
-                await RunBuildAsync(_sourceRoot, [Path.GetDirectoryName(Folder)!, bugName], stop);
+                await RunBuildScriptAsync(_sourceRoot, [Path.GetDirectoryName(WebRootPath)!, bugName], stop);
             }
         }
         catch (CommandException exception)
@@ -117,7 +117,7 @@ internal sealed class LabWebAssets : IDisposable
     /// <summary>
     /// Each state of the sources has its own folder: a build changes nothing of what another process hands out.
     /// </summary>
-    private static async Task<string> BuildAsync(string root, CancellationToken stop)
+    private static async Task<string> BuildIfSourcesChangedAsync(string root, CancellationToken stop)
     {
         var folder = Path.Combine(root, "artifacts", "lab");
         var page = Path.Combine(folder, $"page-{GetLastSourceChangeTime(root).Ticks}");
@@ -125,7 +125,7 @@ internal sealed class LabWebAssets : IDisposable
         {
             StandardError.WriteLine("building the page, which takes about a minute the first time");
             var next = Path.Combine(folder, $"next-{Environment.ProcessId}");
-            await RunBuildAsync(root, [next], stop);
+            await RunBuildScriptAsync(root, [next], stop);
             foreach (
                 var old in Directory.GetDirectories(folder, "page-*").OrderDescending(StringComparer.Ordinal).Skip(1)
             )
@@ -139,7 +139,7 @@ internal sealed class LabWebAssets : IDisposable
         return Path.Combine(page, "wwwroot");
     }
 
-    private static async Task RunBuildAsync(string root, string[] arguments, CancellationToken stop)
+    private static async Task RunBuildScriptAsync(string root, string[] arguments, CancellationToken stop)
     {
         var startInfo = new ProcessStartInfo(Path.Combine(root, BuildScriptPath), arguments)
         {
@@ -162,7 +162,7 @@ internal sealed class LabWebAssets : IDisposable
         }
         catch (OperationCanceledException)
         {
-            build.WaitForExit(BuildExitTimeout); // In a terminal it is asked to stop, too.
+            build.WaitForExit(CanceledBuildExitTimeout); // In a terminal it is asked to stop, too.
             build.Kill(entireProcessTree: true);
             throw;
         }

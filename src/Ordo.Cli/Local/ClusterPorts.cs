@@ -13,7 +13,8 @@ internal static class ClusterPorts
     private const int PortsPerMember = 10;
 
     /// <summary>A base port above which the API and peer ports of that many members are free now.</summary>
-    public static int FindFreeBasePort(int members) => LocalPorts.FindFreePortRange((members + 1) * PortsPerMember);
+    public static int FindFreeBasePort(int members) =>
+        LocalPorts.FindFreePortRangeStart((members + 1) * PortsPerMember);
 
     /// <exception cref="CommandException">One is taken.</exception>
     public static void EnsureFree(IReadOnlyList<ClusterFileMember> members)

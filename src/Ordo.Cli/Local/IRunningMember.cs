@@ -8,7 +8,7 @@ internal interface IRunningMember : IAsyncDisposable
     /// <summary>
     /// Completes when it has ended: with null when it was asked to, else with the reason in a few words.
     /// </summary>
-    Task<string?> Completion { get; }
+    Task<string?> ExitReasonTask { get; }
 
     /// <summary>Lets it hand over leadership and write what is under way, and ends it.</summary>
     Task StopAsync();

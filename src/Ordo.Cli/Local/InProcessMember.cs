@@ -9,7 +9,7 @@ internal sealed class InProcessMember(OrdoServer server) : IRunningMember
 {
     public int ProcessId => Environment.ProcessId;
 
-    public Task<string?> Completion => server.Stopped;
+    public Task<string?> ExitReasonTask => server.MemberStopReasonTask;
 
     /// <exception cref="LocalMemberStartException">It cannot start.</exception>
     public static async Task<IRunningMember> StartAsync(OrdoMemberOptions options, ILoggerFactory loggers)

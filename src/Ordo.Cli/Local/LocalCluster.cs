@@ -12,8 +12,8 @@ internal sealed class LocalCluster(
     IReadOnlyList<ClusterFileMember> members,
     Func<ClusterFileMember, Task<IRunningMember>> start,
     MemberCommandLine commandLine,
-    IClusterReporter reporter,
-    StartupMonitor startupMonitor,
+    IClusterEventReporter reporter,
+    ClusterStartupMonitor startupMonitor,
     bool autoRestart
 )
 {
@@ -29,7 +29,9 @@ internal sealed class LocalCluster(
             started.Add((member, await StartMemberAsync(member)));
         }
 
-        reporter.OnStarted([.. started.Select(entry => (entry.Member, entry.Attempt.RunningMember?.ProcessId ?? 0))]);
+        reporter.OnAllMembersStarted([
+            .. started.Select(entry => (entry.Member, entry.Attempt.RunningMember?.ProcessId ?? 0)),
+        ]);
         var ready = startupMonitor.RunAsync(monitorCancellation.Token);
         await Task.WhenAll(started.Select(entry => SuperviseMemberAsync(entry.Member, entry.Attempt, stop)));
         await monitorCancellation.CancelAsync();
@@ -56,7 +58,7 @@ internal sealed class LocalCluster(
         {
             var run = await start(member);
             _runningMembers[member.Id] = run;
-            return new MemberStartAttempt(run, run.Completion, startedAt);
+            return new MemberStartAttempt(run, run.ExitReasonTask, startedAt);
         }
         catch (LocalMemberStartException failure)
         {
@@ -99,18 +101,18 @@ internal sealed class LocalCluster(
     private static async Task<string?> WaitForMemberExitAsync(MemberStartAttempt attempt, CancellationToken stop)
     {
         var stopped = Task.Delay(Timeout.Infinite, stop);
-        if (await Task.WhenAny(attempt.Completion, stopped) == stopped)
+        if (await Task.WhenAny(attempt.ExitReasonTask, stopped) == stopped)
         {
             return null;
         }
 
-        var reason = await attempt.Completion;
+        var reason = await attempt.ExitReasonTask;
         if (reason is null)
         {
             await MemberProcess.WaitForSignalPropagationAsync(stop);
         }
 
-        return stop.IsCancellationRequested ? null : reason ?? MemberProcess.StopRequestedReason;
+        return stop.IsCancellationRequested ? null : reason ?? MemberProcess.ExternalStopExitReason;
     }
 
     private static async Task<bool> TryDelayAsync(TimeSpan time, CancellationToken stop)
@@ -120,5 +122,9 @@ internal sealed class LocalCluster(
     }
 
     /// <summary>A member's latest start, which may have failed.</summary>
-    private sealed record MemberStartAttempt(IRunningMember? RunningMember, Task<string?> Completion, long StartedAt);
+    private sealed record MemberStartAttempt(
+        IRunningMember? RunningMember,
+        Task<string?> ExitReasonTask,
+        long StartedAt
+    );
 }

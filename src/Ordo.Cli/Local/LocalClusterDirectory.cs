@@ -42,7 +42,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     /// <param name="voters">How many members of a new cluster vote, the first ones; null for all.</param>
     /// <param name="etcd">The servers of the etcd that orders for a new cluster; null when its members do that.</param>
     /// <exception cref="CommandException">It cannot be used, or holds a cluster of another kind.</exception>
-    public static LocalClusterDirectory Open(
+    public static LocalClusterDirectory OpenOrCreate(
         string directory,
         int? members,
         int? basePort,
@@ -56,11 +56,11 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (!File.Exists(path))
             {
                 // Before anything is written, so that another attempt with other ports finds nothing in its way.
-                ClusterPorts.EnsureFree(CreateClusterFile(members, basePort).Members);
+                ClusterPorts.EnsureFree(BuildClusterFileFromOptions(members, basePort).Members);
             }
 
             var disk = PosixDisk.CreateDirectory(directory);
-            return OpenUnderLock(disk, path, members, basePort, voters, etcd, StorageLock.Acquire(disk));
+            return OpenOrCreateUnderLock(disk, path, members, basePort, voters, etcd, StorageLock.Acquire(disk));
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -77,7 +77,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
 
     public void Dispose() => storageLock.Dispose();
 
-    private static LocalClusterDirectory OpenUnderLock(
+    private static LocalClusterDirectory OpenOrCreateUnderLock(
         PosixDisk disk,
         string path,
         int? members,
@@ -96,14 +96,14 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
                 { } unfinished
             )
             {
-                throw new CommandException(PendingRestore.DescribeUnfinished(unfinished));
+                throw new CommandException(PendingRestore.FormatUnfinishedRestoreError(unfinished));
             }
 
             var cluster = File.Exists(path) ? ClusterFile.Load(path) : null;
             if (cluster is not null && DiffersFromOptions(cluster, members, basePort) && WasNeverStarted(path, cluster))
             {
-                ClusterPorts.EnsureFree(CreateClusterFile(members, basePort).Members);
-                DeleteClusterFiles(path, cluster);
+                ClusterPorts.EnsureFree(BuildClusterFileFromOptions(members, basePort).Members);
+                DeleteConfigAndMemberData(path, cluster);
                 cluster = null;
             }
 
@@ -116,10 +116,10 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
                 );
             }
 
-            ClusterPorts.EnsureFree((cluster ?? CreateClusterFile(members, basePort)).Members);
+            ClusterPorts.EnsureFree((cluster ?? BuildClusterFileFromOptions(members, basePort)).Members);
             return new LocalClusterDirectory(
                 path,
-                cluster ?? Bootstrap(disk, path, CreateClusterFile(members, basePort), voters, etcd),
+                cluster ?? Bootstrap(disk, path, BuildClusterFileFromOptions(members, basePort), voters, etcd),
                 storageLock
             );
         }
@@ -130,9 +130,10 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         }
     }
 
-    private static string? ReadEtcdServers(string path) => ServerConfiguration.ReadFile(path).EtcdServers;
+    private static string? ReadEtcdServers(string path) =>
+        ServerConfiguration.ReadFileWithoutOverrides(path).EtcdServersText;
 
-    private static ClusterFile CreateClusterFile(int? members, int? basePort) =>
+    private static ClusterFile BuildClusterFileFromOptions(int? members, int? basePort) =>
         ClusterFile.Create(members ?? 3, basePort ?? ClusterFile.DefaultBasePort);
 
     private static bool DiffersFromOptions(ClusterFile cluster, int? members, int? basePort) =>
@@ -158,7 +159,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             return !opened.Identity.HasEverStarted;
         });
 
-    private static void DeleteClusterFiles(string path, ClusterFile cluster)
+    private static void DeleteConfigAndMemberData(string path, ClusterFile cluster)
     {
         File.Delete(path);
         foreach (var member in cluster.Members)
@@ -183,10 +184,10 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             );
         }
 
-        if (cluster is null && voters > CreateClusterFile(members, basePort).Members.Count)
+        if (cluster is null && voters > BuildClusterFileFromOptions(members, basePort).Members.Count)
         {
             throw new CommandException(
-                $"--voters {voters} is more than the {CreateClusterFile(members, basePort).Members.Count} members of the new cluster.",
+                $"--voters {voters} is more than the {BuildClusterFileFromOptions(members, basePort).Members.Count} members of the new cluster.",
                 CommandException.UsageExitCode
             );
         }
@@ -213,7 +214,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     {
         if (etcd is null)
         {
-            MemberDirectory.BootstrapCluster(
+            MemberDirectory.BootstrapClusterDirectories(
                 cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.GetDataDirectory(path, member)),
                 voters
             );

@@ -23,7 +23,7 @@ internal sealed class MemberCommandLine(
     /// <summary>The line that starts the member again, as it is typed in a shell.</summary>
     public string ToShellCommand(ClusterFileMember member) =>
         ChildProcess.FormatCommandLine([
-            .. ProgramName.FullPath is { } path ? [path] : ChildProcess.LaunchCommand,
+            .. ProgramName.FullPath is { } path ? [path] : ChildProcess.SelfLaunchCommand,
             .. GetArguments(member),
         ]);
 

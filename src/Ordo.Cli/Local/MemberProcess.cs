@@ -7,7 +7,7 @@ namespace Ordo.Cli.Local;
 internal sealed class MemberProcess : IRunningMember
 {
     /// <summary>The reason of a member that was asked to end, but not by <c>ordo up</c>.</summary>
-    public const string StopRequestedReason = "it was asked to";
+    public const string ExternalStopExitReason = "it was asked to";
 
     private const string KilledReasonPrefix = "killed by ";
 
@@ -19,12 +19,12 @@ internal sealed class MemberProcess : IRunningMember
     private MemberProcess(ChildProcess process, bool isQuiet)
     {
         (_process, _isQuiet) = (process, isQuiet);
-        Completion = WaitForExitAsync();
+        ExitReasonTask = WaitForExitReasonAsync();
     }
 
-    public int ProcessId => _process.Id;
+    public int ProcessId => _process.ProcessId;
 
-    public Task<string?> Completion { get; }
+    public Task<string?> ExitReasonTask { get; }
 
     /// <summary>Starts the child.</summary>
     /// <exception cref="LocalMemberStartException">The program cannot be started.</exception>
@@ -53,7 +53,7 @@ internal sealed class MemberProcess : IRunningMember
 
     /// <summary>Whether nothing is wrong with a member that ended for this reason, but somebody ended it.</summary>
     public static bool WasStoppedExternally(string reason) =>
-        reason == StopRequestedReason || reason.StartsWith(KilledReasonPrefix, StringComparison.Ordinal);
+        reason == ExternalStopExitReason || reason.StartsWith(KilledReasonPrefix, StringComparison.Ordinal);
 
     /// <summary>
     /// Returns when a signal has reached this process too: Ctrl-C in a terminal may end a member first.
@@ -61,11 +61,11 @@ internal sealed class MemberProcess : IRunningMember
     public static async Task WaitForSignalPropagationAsync(CancellationToken stop) =>
         await Task.Delay(SignalPropagationDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private async Task<string?> WaitForExitAsync() =>
+    private async Task<string?> WaitForExitReasonAsync() =>
         await _process.ExitTask switch
         {
             { ExitCode: 0 } => null,
-            { Signal: not null } exit => $"{exit}",
+            { TerminatingSignalNumber: not null } exit => $"{exit}",
             var exit when _isQuiet => $"{exit}: {exit.LastErrorLine?.TrimEnd('.') ?? "it said nothing"}",
             var exit => $"{exit}, and its last line on standard error says why",
         };

@@ -12,7 +12,7 @@ internal static class MemberReadiness
 
     public static async Task WaitUntilReadyAsync(ClusterFileMember member, CancellationToken stop)
     {
-        var server = new ApiServer(member.Address, member.ApiPort);
+        var server = new ApiServerAddress(member.Address, member.ApiPort);
         while (
             await Task.Run(() => HttpExchange.Send(server, ReadinessRequest, RequestTimeout), stop).WaitAsync(stop)
                 is not { Response.IsSuccess: true }

@@ -32,7 +32,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     )
     {
         var cluster = new TemporaryCluster(
-            LocalClusterDirectory.Open(directory, members, ClusterPorts.FindFreeBasePort(members), etcd: etcd)
+            LocalClusterDirectory.OpenOrCreate(directory, members, ClusterPorts.FindFreeBasePort(members), etcd: etcd)
         );
         try
         {
@@ -91,11 +91,11 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
         timeout.CancelAfter(ReadyTimeout);
-        var exited = _processes[member.Id].Completion;
+        var exited = _processes[member.Id].ExitReasonTask;
         var ready = MemberReadiness.WaitUntilReadyAsync(member, timeout.Token);
         if (await Task.WhenAny(ready, exited) == exited)
         {
-            var reason = await exited ?? MemberProcess.StopRequestedReason;
+            var reason = await exited ?? MemberProcess.ExternalStopExitReason;
             if (MemberProcess.WasStoppedExternally(reason))
             {
                 await MemberProcess.WaitForSignalPropagationAsync(stop);

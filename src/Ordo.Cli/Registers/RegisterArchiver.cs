@@ -6,7 +6,7 @@ using Ordo.Storage;
 namespace Ordo.Cli.Registers;
 
 /// <summary>Writes the numbers of a register to a new file, and has them removed once they are on the disk.</summary>
-internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServer> servers, string sequence)
+internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServerAddress> servers, string sequence)
 {
     private const int MaxAttempts = 3;
 
@@ -14,7 +14,7 @@ internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServer
     /// <remarks>A number that is voided while they are written has all of it done again: nothing is removed that the
     /// file has otherwise.</remarks>
     /// <exception cref="CommandException">Nothing was removed, or nobody knows; the line says which.</exception>
-    public async Task<string> ArchiveAsync(string? period, string file, CancellationToken stop)
+    public async Task<string> ExportAndRemoveNumbersAsync(string? period, string file, CancellationToken stop)
     {
         EnsureValidDestination(file);
         for (var attemptsLeft = MaxAttempts; attemptsLeft > 0; attemptsLeft--)

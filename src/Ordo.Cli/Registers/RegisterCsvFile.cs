@@ -14,7 +14,7 @@ internal static class RegisterCsvFile
 
     /// <summary>Writes the register as it is at one position, and gives that.</summary>
     public static async Task<string?> DownloadAsync(
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         string sequence,
         string query,
         Stream output,
@@ -31,7 +31,7 @@ internal static class RegisterCsvFile
 
     /// <summary>Reads the register by a temporary file: it may be larger than memory is to spare.</summary>
     public static async Task DownloadAndReadRowsAsync(
-        IReadOnlyList<ApiServer> servers,
+        IReadOnlyList<ApiServerAddress> servers,
         string sequence,
         string query,
         Action<RegisterCsvRow> onRow,
@@ -115,7 +115,7 @@ internal static class RegisterCsvFile
 /// <summary>One number of a register.</summary>
 internal readonly record struct RegisterCsvRow(string[] Fields)
 {
-    public string Number => CsvFormulaEscaper.Unescape(Fields[0]);
+    public string FormattedNumber => CsvFormulaEscaper.Unescape(Fields[0]);
     public string Period => Fields[1];
     public string DocumentDate => Fields[3];
     public string IssuedAt => Fields[4];

@@ -13,7 +13,7 @@ internal sealed record RegisterDiscrepancy(string Number, string Date, string Ke
 /// </summary>
 internal sealed class RegisterReconciliation
 {
-    private static readonly string[] Separators = [",", ";", "\t"];
+    private static readonly string[] ColumnSeparators = [",", ";", "\t"];
 
     private readonly Dictionary<string, int> _unmatchedDocumentCountsByNumber = new(StringComparer.Ordinal);
     private readonly List<RegisterDiscrepancy> _differences = [];
@@ -22,9 +22,9 @@ internal sealed class RegisterReconciliation
 
     public int RegisterRowCount { get; private set; }
 
-    public int VoidCount { get; private set; }
+    public int VoidedNumberCount { get; private set; }
 
-    public int ArchivedCount { get; private set; }
+    public int UncomparedArchivedNumberCount { get; private set; }
 
     /// <summary>How many were issued before there was this register.</summary>
     public int OlderThanRegisterCount { get; private set; }
@@ -32,14 +32,14 @@ internal sealed class RegisterReconciliation
     /// <summary>Reads the first column of the user's table; a head line has no digit.</summary>
     /// <remarks>The table may be derived from an export of the register, so its escaping is undone.</remarks>
     /// <exception cref="CommandException">It cannot be read.</exception>
-    public void LoadDocumentNumbers(string file)
+    public void LoadUserDocumentNumbers(string file)
     {
         try
         {
             using var text = file == "-" ? StandardInput.Reader : new StreamReader(file);
             foreach (
                 var number in RegisterCsvFile
-                    .ReadRows(text, Separators)
+                    .ReadRows(text, ColumnSeparators)
                     .Select(fields => CsvFormulaEscaper.Unescape(fields[0]))
                     .Where(number => number.Any(char.IsAsciiDigit))
             )
@@ -54,11 +54,11 @@ internal sealed class RegisterReconciliation
         }
     }
 
-    public void CompareRow(RegisterCsvRow line)
+    public void CompareRowWithDocuments(RegisterCsvRow line)
     {
         RegisterRowCount++;
-        VoidCount += line.IsVoid ? 1 : 0;
-        var occurrences = _unmatchedDocumentCountsByNumber.Remove(line.Number, out var count) ? count : 0;
+        VoidedNumberCount += line.IsVoid ? 1 : 0;
+        var occurrences = _unmatchedDocumentCountsByNumber.Remove(line.FormattedNumber, out var count) ? count : 0;
         var description = (line.IsVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
@@ -70,7 +70,9 @@ internal sealed class RegisterReconciliation
         };
         if (description is not null)
         {
-            _differences.Add(new RegisterDiscrepancy(line.Number, line.DocumentDate, line.IdempotencyKey, description));
+            _differences.Add(
+                new RegisterDiscrepancy(line.FormattedNumber, line.DocumentDate, line.IdempotencyKey, description)
+            );
         }
     }
 
@@ -82,17 +84,17 @@ internal sealed class RegisterReconciliation
     public void ClassifyUnmatchedNumbers(JsonElement sequence, string? periodFilter)
     {
         var rule = PeriodRule.Parse(
-            sequence.GetDisplayText("period") is not "-" and var kind ? kind : null,
-            sequence.GetDisplayText("yearBegins")
+            sequence.GetPropertyDisplayText("period") is not "-" and var kind ? kind : null,
+            sequence.GetPropertyDisplayText("yearBegins")
         );
         var formats = sequence
             .GetArrayItems("formats")
-            .Select(item => NumberFormat.Parse(item.GetDisplayText("format"), rule))
+            .Select(item => NumberFormat.Parse(item.GetPropertyDisplayText("format"), rule))
             .ToList();
         var periods = sequence
             .GetArrayItems("periods")
             .ToDictionary(
-                period => period.GetDisplayText("period"),
+                period => period.GetPropertyDisplayText("period"),
                 period =>
                     (Start: period.GetRequiredInt64("start"), FirstRetainedId: period.GetRequiredInt64("keptFrom"))
             );
@@ -101,7 +103,7 @@ internal sealed class RegisterReconciliation
             var (period, id) = formats
                 .Select(format =>
                     format.TryParseNumber(number, out var date, out var id)
-                        ? (rule.GetPeriodName(rule.GetPeriodStart(date)), id)
+                        ? (rule.GetPeriodName(rule.GetPeriodStartDate(date)), id)
                         : default
                 )
                 .FirstOrDefault(result => result != default);
@@ -124,7 +126,7 @@ internal sealed class RegisterReconciliation
             }
             else if (isKnown && id < periods[period!].FirstRetainedId)
             {
-                ArchivedCount++;
+                UncomparedArchivedNumberCount++;
             }
             else
             {

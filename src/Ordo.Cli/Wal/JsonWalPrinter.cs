@@ -13,7 +13,7 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
             json.WriteString("identity", segment.Identity.ToString());
             json.WriteNumber("generation", segment.SegmentGeneration);
             json.WriteNumber("firstRecord", segment.FirstRecordNumber);
-            json.WriteNumber("bytes", segment.SegmentBytes);
+            json.WriteNumber("bytes", segment.SegmentSizeBytes);
         });
 
     protected override void WriteRecord(ScannedRecord record, LogRecord content) => WriteItem("record", record, json =>
@@ -71,7 +71,7 @@ internal sealed class JsonWalPrinter(TextWriter output) : WalPrinter
             }
 
             json.WriteString("origin", envelope.Origin.ToString());
-            if (FormatCommandTime(envelope) is { } time)
+            if (FormatCommandClusterTime(envelope) is { } time)
             {
                 json.WriteString("time", time);
             }

@@ -11,7 +11,7 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
     protected override void WriteSegment(ScannedSegment segment) =>
         output.WriteLine(
             $"segment {segment.FileName}: {segment.Identity}, generation {segment.SegmentGeneration}, first record {segment.FirstRecordNumber}, "
-                + $"{segment.SegmentBytes} bytes"
+                + $"{segment.SegmentSizeBytes} bytes"
         );
 
     protected override void WriteRecord(ScannedRecord record, LogRecord content)
@@ -69,7 +69,7 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
         }
 
         line.Append(" origin=").Append(envelope.Origin);
-        if (FormatCommandTime(envelope) is { } time)
+        if (FormatCommandClusterTime(envelope) is { } time)
         {
             line.Append(" time=").Append(time);
         }

@@ -89,7 +89,7 @@ internal abstract partial class WalPrinter
                 break;
             case CreateSequenceCommand create:
                 yield return ("name", create.Name);
-                yield return ("start", create.Start);
+                yield return ("start", create.StartId);
                 yield return ("step", create.Step);
                 if (create.IdempotencyKeyRetentionMs is { } retention)
                 {
@@ -109,9 +109,9 @@ internal abstract partial class WalPrinter
                 break;
             case TopicCommand topic:
                 yield return ("name", topic.TopicName);
-                if (topic.PayloadBytes > 0)
+                if (topic.PayloadSizeBytes > 0)
                 {
-                    yield return ("bytes", topic.PayloadBytes);
+                    yield return ("bytes", topic.PayloadSizeBytes);
                 }
 
                 if (topic is PublishCommand publish)
@@ -128,7 +128,7 @@ internal abstract partial class WalPrinter
     /// <summary>
     /// The cluster's age that goes with a command, as a date in UTC; null when it says nothing of it (PROMISES 4).
     /// </summary>
-    protected static string? FormatCommandTime(CommandEnvelope envelope) =>
+    protected static string? FormatCommandClusterTime(CommandEnvelope envelope) =>
         envelope.ClusterTimeMs == 0
             ? null
             : $"{DateTimeOffset.FromUnixTimeMilliseconds(envelope.ClusterTimeMs).UtcDateTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'}";

@@ -15,7 +15,8 @@ internal static class MemberAddress
         var url = text?.Contains("://", StringComparison.Ordinal) == true ? text : $"http://{text}";
         _ = Uri.TryCreate(url.Trim(), UriKind.Absolute, out var uri);
         address = uri!;
-        return uri is { Scheme: "http" or "https", PathAndQuery: "/", Fragment: "", UserInfo: "" } && HasPort(url, uri);
+        return uri is { Scheme: "http" or "https", PathAndQuery: "/", Fragment: "", UserInfo: "" }
+            && HasExplicitPort(url, uri);
     }
 
     /// <summary>
@@ -25,6 +26,6 @@ internal static class MemberAddress
         TryParse($"{sourceAddress.Scheme}://{text}", out address);
 
     // The scheme's default port would be taken without a word, and no member listens there.
-    private static bool HasPort(string url, Uri uri) =>
+    private static bool HasExplicitPort(string url, Uri uri) =>
         url.TrimEnd('/').EndsWith($":{uri.Port.ToString(CultureInfo.InvariantCulture)}", StringComparison.Ordinal);
 }

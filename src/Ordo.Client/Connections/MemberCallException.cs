@@ -7,11 +7,11 @@ namespace Ordo.Client.Connections;
 internal sealed class MemberCallException(StatusCode statusCode, string detail, Exception? innerException = null)
     : Exception(detail, innerException)
 {
-    private const string ReasonTrailer = "ordo-reason";
+    private const string ReasonTrailerName = "ordo-reason";
 
     public MemberCallException(RpcException failure)
         : this(failure.StatusCode, FormatStatus(failure.Status), failure) =>
-        ReasonCode = failure.Trailers.GetValue(ReasonTrailer) ?? "";
+        ReasonCode = failure.Trailers.GetValue(ReasonTrailerName) ?? "";
 
     public StatusCode StatusCode { get; } = statusCode;
 
@@ -19,7 +19,7 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
     public string ReasonCode { get; } = "";
 
     /// <summary>Whether a connection took the request: before that no member can have done it.</summary>
-    public bool WasSent { get; init; } = true;
+    public bool WasRequestSent { get; init; } = true;
 
     /// <summary>
     /// Whether the two sides do not agree in TLS; a handshake that breaks off is none of it: the member may have died.

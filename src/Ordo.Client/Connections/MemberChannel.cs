@@ -17,7 +17,7 @@ internal sealed class MemberChannel : IDisposable
     private readonly GrpcChannel _channel;
     private readonly TimeProvider _clock;
     private Socket? _socket;
-    private bool _closed;
+    private bool _isDisposed;
 
     public MemberChannel(Uri address, ClientSettings settings)
     {
@@ -27,7 +27,7 @@ internal sealed class MemberChannel : IDisposable
             UseProxy = false,
             UseCookies = false,
             AllowAutoRedirect = false,
-            ConnectCallback = ConnectAsync,
+            ConnectCallback = ConnectSocketOnceAsync,
             ConnectTimeout = settings.ConnectTimeout,
             KeepAlivePingDelay = KeepAliveInterval,
             KeepAlivePingTimeout = KeepAliveInterval,
@@ -63,7 +63,7 @@ internal sealed class MemberChannel : IDisposable
     /// <exception cref="OperationCanceledException">
     /// Its inner <see cref="MemberCallException"/> tells whether the request had left.
     /// </exception>
-    public async Task<TReply> CallAsync<TRequest, TReply>(
+    public async Task<TReply> CallUnaryAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         TimeSpan timeout,
@@ -94,7 +94,7 @@ internal sealed class MemberChannel : IDisposable
             error =
                 sendTracker.CompleteAndCheckIfSent() && !error.IsHttp2RefusedStream
                     ? error
-                    : new MemberCallException(error.StatusCode, error.Message, error) { WasSent = false };
+                    : new MemberCallException(error.StatusCode, error.Message, error) { WasRequestSent = false };
             throw wasCanceled && cancellationToken.IsCancellationRequested
                 ? new OperationCanceledException(error.Message, error, cancellationToken)
                 : error;
@@ -119,7 +119,7 @@ internal sealed class MemberChannel : IDisposable
     {
         lock (_lock)
         {
-            _closed = true;
+            _isDisposed = true;
         }
 
         _channel.Dispose();
@@ -131,9 +131,9 @@ internal sealed class MemberChannel : IDisposable
 
     /// <summary>Somebody else found the member broken a moment ago, and nothing of this call has left.</summary>
     private static MemberCallException CreateClosedException(ObjectDisposedException cause) =>
-        new(StatusCode.Unavailable, "its connection was closed.", cause) { WasSent = false };
+        new(StatusCode.Unavailable, "its connection was closed.", cause) { WasRequestSent = false };
 
-    private async ValueTask<Stream> ConnectAsync(
+    private async ValueTask<Stream> ConnectSocketOnceAsync(
         SocketsHttpConnectionContext context,
         CancellationToken cancellationToken
     )
@@ -141,7 +141,7 @@ internal sealed class MemberChannel : IDisposable
         Socket socket;
         lock (_lock)
         {
-            ObjectDisposedException.ThrowIf(_closed, this);
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
             socket = _socket = _socket is null
                 ? new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true }
                 : throw new IOException(

@@ -5,12 +5,12 @@ internal sealed class MemberConnection(Uri address, MemberChannel channel)
 {
     // So many refusals in a row over so long a time, without an outcome for anybody: a busy member is free again
     // sooner.
-    private const int MaxUnavailableResponses = 3;
-    private static readonly TimeSpan UnavailableTimeout = TimeSpan.FromMilliseconds(100);
+    private const int UnavailableResponseThreshold = 3;
+    private static readonly TimeSpan UnavailableDurationThreshold = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
-    private volatile bool _hasSucceeded;
-    private volatile int _unavailableCount;
+    private volatile bool _hasAnyCallSucceeded;
+    private volatile int _consecutiveUnavailableCount;
     private TimeSpan _unavailableSince;
 
     public Uri Address { get; } = address;
@@ -21,15 +21,15 @@ internal sealed class MemberConnection(Uri address, MemberChannel channel)
     /// </summary>
     public bool RecordSuccess()
     {
-        if (_hasSucceeded && _unavailableCount == 0)
+        if (_hasAnyCallSucceeded && _consecutiveUnavailableCount == 0)
         {
             return false;
         }
 
         lock (_lock)
         {
-            _unavailableCount = 0;
-            _hasSucceeded = true;
+            _consecutiveUnavailableCount = 0;
+            _hasAnyCallSucceeded = true;
             return true;
         }
     }
@@ -37,13 +37,14 @@ internal sealed class MemberConnection(Uri address, MemberChannel channel)
     /// <summary>
     /// Notes that the member did not do what it was asked; true when it does nothing for anybody, and is to be left.
     /// </summary>
-    public bool RecordUnavailable(TimeSpan now)
+    public bool RecordUnavailableAndCheckThreshold(TimeSpan now)
     {
         lock (_lock)
         {
-            _unavailableSince = _unavailableCount == 0 ? now : _unavailableSince;
-            _unavailableCount++;
-            return _unavailableCount >= MaxUnavailableResponses && now - _unavailableSince >= UnavailableTimeout;
+            _unavailableSince = _consecutiveUnavailableCount == 0 ? now : _unavailableSince;
+            _consecutiveUnavailableCount++;
+            return _consecutiveUnavailableCount >= UnavailableResponseThreshold
+                && now - _unavailableSince >= UnavailableDurationThreshold;
         }
     }
 }

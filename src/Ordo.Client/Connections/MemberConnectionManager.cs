@@ -13,29 +13,29 @@ namespace Ordo.Client.Connections;
 internal sealed partial class MemberConnectionManager : IAsyncDisposable
 {
     // Above the rest after a lost connection and the wait after a first failure.
-    private static readonly TimeSpan FailFastMaxDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxConnectDelayBeforeFailFast = TimeSpan.FromMilliseconds(50);
 
     private readonly ClientSettings _settings;
     private readonly ILogger _logger;
     private readonly MemberSelector _memberSelector;
     private readonly HashSet<Uri> _configuredEndpoints;
     private readonly Lock _lock = new();
-    private readonly CancellationToken _closingToken;
+    private readonly CancellationToken _clientClosingToken;
     private MemberConnection? _currentConnection;
     private Task<MemberConnection?>? _connectTask;
-    private Guid? _clusterId;
+    private Guid? _expectedClusterId;
 
     public MemberConnectionManager(ClientSettings settings, ILogger logger, CancellationToken closingToken)
     {
-        _closingToken = closingToken;
+        _clientClosingToken = closingToken;
         _settings = settings;
         _logger = logger;
-        _clusterId = settings.ClusterId;
+        _expectedClusterId = settings.ClusterId;
         _memberSelector = new MemberSelector(settings.Random, settings.MaxBackoff);
         _configuredEndpoints = [.. settings.Endpoints];
         foreach (var address in settings.Endpoints)
         {
-            _memberSelector.Add(address);
+            _memberSelector.AddMember(address);
         }
     }
 
@@ -56,7 +56,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>
     /// What a member said of itself whose cluster is not formed; null when the last attempt found none such.
     /// </summary>
-    public DescribeReply? BootstrappingMemberReply { get; private set; }
+    public DescribeReply? BootstrappingDescribeReply { get; private set; }
 
     /// <summary>
     /// Set once no member may be used: the members listed belong to several clusters, or to another one than named.
@@ -71,14 +71,17 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>
     /// Whether a member may be tried within a moment; false when all that are known have just failed.
     /// </summary>
-    public bool CanConnectNow
+    public bool IsConnectedOrCanTrySoon
     {
         get
         {
             lock (_lock)
             {
                 return _currentConnection is not null
-                    || (_memberSelector.SelectNext(_settings.Elapsed) is { } next && next.Delay < FailFastMaxDelay);
+                    || (
+                        _memberSelector.SelectNext(_settings.ElapsedSinceCreation) is { } next
+                        && next.Delay < MaxConnectDelayBeforeFailFast
+                    );
             }
         }
     }
@@ -86,7 +89,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>
     /// The connection, made now if there is none; null when one attempt failed. The next attempt waits as it must.
     /// </summary>
-    public ValueTask<MemberConnection?> TryGetConnectionAsync()
+    public ValueTask<MemberConnection?> TryGetOrCreateConnectionAsync()
     {
         lock (_lock)
         {
@@ -95,14 +98,14 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 return new ValueTask<MemberConnection?>(connection);
             }
 
-            if (_closingToken.IsCancellationRequested)
+            if (_clientClosingToken.IsCancellationRequested)
             {
                 return default;
             }
 
             if (_connectTask is null or { IsCompleted: true })
             {
-                _connectTask = DetachedExecutionContext.RunAsync(ConnectAsync);
+                _connectTask = DetachedExecutionContext.RunAsync(ConnectToNextMemberAsync);
             }
 
             return new ValueTask<MemberConnection?>(_connectTask);
@@ -110,7 +113,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Gives up a connection that is of no use any more; who says so second changes nothing.</summary>
-    public void ReportFailure(MemberConnection connection, string reason)
+    public void ReportFailureAndDisconnect(MemberConnection connection, string reason)
     {
         lock (_lock)
         {
@@ -120,7 +123,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             }
 
             _currentConnection = null;
-            _memberSelector.RecordDisconnect(connection.Address, _settings.Elapsed);
+            _memberSelector.RecordDisconnect(connection.Address, _settings.ElapsedSinceCreation);
             LastFailureMessage = $"{FormatAddress(connection.Address)}: {reason}";
         }
 
@@ -129,7 +132,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Notes that a member gave somebody an outcome: its failures before are forgotten.</summary>
-    public void ReportSuccess(MemberConnection connection)
+    public void ReportCallSuccess(MemberConnection connection)
     {
         if (connection.RecordSuccess())
         {
@@ -143,11 +146,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     /// <summary>
     /// Notes that a member answered, and did not do it; one that does nothing for anybody is left for another one.
     /// </summary>
-    public void ReportUnavailable(MemberConnection connection)
+    public void ReportUnavailableResponse(MemberConnection connection)
     {
-        if (connection.RecordUnavailable(_settings.Elapsed))
+        if (connection.RecordUnavailableAndCheckThreshold(_settings.ElapsedSinceCreation))
         {
-            ReportFailure(connection, "it does not do what it is asked.");
+            ReportFailureAndDisconnect(connection, "it does not do what it is asked.");
         }
     }
 
@@ -189,12 +192,12 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private async Task<MemberConnection?> ConnectAsync()
+    private async Task<MemberConnection?> ConnectToNextMemberAsync()
     {
         (Uri Address, TimeSpan Delay)? choice;
         lock (_lock)
         {
-            choice = _memberSelector.SelectNext(_settings.Elapsed);
+            choice = _memberSelector.SelectNext(_settings.ElapsedSinceCreation);
         }
 
         if (choice is not { } next)
@@ -206,12 +209,12 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         {
             if (next.Delay > TimeSpan.Zero)
             {
-                await Task.Delay(next.Delay, _settings.Clock, _closingToken).ConfigureAwait(false);
+                await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
             }
 
             return await ConnectToAsync(next.Address).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (_closingToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (_clientClosingToken.IsCancellationRequested)
         {
             return null;
         }
@@ -221,17 +224,20 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         var channel = new MemberChannel(address, _settings);
         MemberConnection? connection = null;
-        BootstrappingMemberReply = null;
+        BootstrappingDescribeReply = null;
         try
         {
             var description = await DescribeClusterAsync(channel, _settings.ConnectTimeout).ConfigureAwait(false);
-            if (await ValidateMemberAsync(address, description).ConfigureAwait(false) is { } reason)
+            if (await ValidateMemberClusterIdAsync(address, description).ConfigureAwait(false) is { } reason)
             {
                 RecordConnectFailure(address, reason);
                 return null;
             }
 
-            return connection = ActivateConnection(new MemberConnection(address, channel), description);
+            return connection = SetCurrentConnectionAndLearnMembers(
+                new MemberConnection(address, channel),
+                description
+            );
         }
         catch (MemberCallException failure)
         {
@@ -253,31 +259,31 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Why a member that answers cannot be used; null when it can.</summary>
-    private async Task<string?> ValidateMemberAsync(Uri address, DescribeReply description)
+    private async Task<string?> ValidateMemberClusterIdAsync(Uri address, DescribeReply description)
     {
         if (!Guid.TryParse(description.ClusterId, out var clusterId))
         {
-            BootstrappingMemberReply = description;
+            BootstrappingDescribeReply = description;
             return "its cluster is not formed yet.";
         }
 
-        if (_clusterId is null)
+        if (_expectedClusterId is null)
         {
             await CheckEndpointClusterIdsAsync(address, clusterId, description).ConfigureAwait(false);
-            _clusterId ??= clusterId;
+            _expectedClusterId ??= clusterId;
         }
 
-        if (clusterId == _clusterId && ClusterMismatchError is null)
+        if (clusterId == _expectedClusterId && ClusterMismatchError is null)
         {
             return null;
         }
 
         var reason = ClusterMismatchError?.Message
-            ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, not of {_clusterId}.";
+            ?? $"{FormatAddress(address)} is a member of cluster {clusterId}, not of {_expectedClusterId}.";
         lock (_lock)
         {
             _memberSelector.ExcludeMember(address, reason);
-            if (_memberSelector.AllExcludedReason is { } exclusionReason)
+            if (_memberSelector.AllMembersExcludedReason is { } exclusionReason)
             {
                 ClusterMismatchError ??= new OrdoRejectedException(
                     OrdoErrorCode.ClusterMismatch,
@@ -302,7 +308,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             .Append(address)
             .ToHashSet();
         var others = await Task.WhenAll(
-                _configuredEndpoints.Where(endpoint => !knownAddresses.Contains(endpoint)).Select(GetClusterIdAsync)
+                _configuredEndpoints.Where(endpoint => !knownAddresses.Contains(endpoint)).Select(QueryClusterIdAsync)
             )
             .ConfigureAwait(false);
         var foreignMembers = others
@@ -317,7 +323,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private async Task<(Uri Address, Guid? ClusterId)> GetClusterIdAsync(Uri address)
+    private async Task<(Uri Address, Guid? ClusterId)> QueryClusterIdAsync(Uri address)
     {
         using var channel = new MemberChannel(address, _settings);
         try
@@ -332,11 +338,14 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private MemberConnection? ActivateConnection(MemberConnection connection, DescribeReply description)
+    private MemberConnection? SetCurrentConnectionAndLearnMembers(
+        MemberConnection connection,
+        DescribeReply description
+    )
     {
         lock (_lock)
         {
-            if (_closingToken.IsCancellationRequested)
+            if (_clientClosingToken.IsCancellationRequested)
             {
                 return null;
             }
@@ -345,14 +354,14 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             {
                 if (MemberAddress.TryParse(member.Address, connection.Address, out var address))
                 {
-                    _memberSelector.Add(address);
+                    _memberSelector.AddMember(address);
                 }
             }
 
             _currentConnection = connection;
         }
 
-        OrdoClientTelemetry.RecordConnection(FormatAddress(connection.Address));
+        OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(connection.Address));
         LogConnected((int)description.ResponderId, FormatAddress(connection.Address));
         return connection;
     }
@@ -366,14 +375,14 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock)
         {
-            _memberSelector.RecordFailure(address, _settings.Elapsed, isUntrusted);
+            _memberSelector.RecordFailure(address, _settings.ElapsedSinceCreation, isUntrusted);
             LastFailureMessage = reason.StartsWith(FormatAddress(address), StringComparison.Ordinal)
                 ? reason
                 : $"{FormatAddress(address)}: {reason}";
             CertificateTrustError =
-                _memberSelector.AreAllUntrusted && isUnauthenticated
+                _memberSelector.AreAllMembersUntrusted && isUnauthenticated
                     ? new OrdoRejectedException(OrdoErrorCode.AccessDenied, LastFailureMessage)
-                : _memberSelector.AreAllUntrusted
+                : _memberSelector.AreAllMembersUntrusted
                     ? new OrdoUnavailableException(
                         $"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailureMessage}"
                     )
@@ -384,7 +393,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     private Task<DescribeReply> DescribeClusterAsync(MemberChannel channel, TimeSpan timeout) =>
-        channel.CallAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), timeout, _closingToken);
+        channel.CallUnaryAsync(UnaryCallInvoker.DescribeRpc, new DescribeRequest(), timeout, _clientClosingToken);
 
     private static string FormatAddress(Uri address) => address.GetLeftPart(UriPartial.Authority);
 

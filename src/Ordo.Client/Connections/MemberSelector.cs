@@ -18,7 +18,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     private TimeSpan _reconnectNotBefore;
 
     /// <summary>Why no member can be used any more, in one sentence; null while one can.</summary>
-    public string? AllExcludedReason =>
+    public string? AllMembersExcludedReason =>
         _healthByAddress.Count > 0 && _healthByAddress.Values.All(entry => entry.ExclusionReason is not null)
             ? _healthByAddress.Values.First().ExclusionReason
             : null;
@@ -26,14 +26,14 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     /// <summary>
     /// Whether the last attempts at all usable members ended in TLS: that does not pass while a caller waits.
     /// </summary>
-    public bool AreAllUntrusted =>
+    public bool AreAllMembersUntrusted =>
         _healthByAddress
             .Values.Where(entry => entry.ExclusionReason is null)
             .All(entry => entry.ConsecutiveTrustFailures >= TrustFailureThreshold);
 
     public IEnumerable<Uri> Addresses => _healthByAddress.Keys;
 
-    public void Add(Uri address) => _healthByAddress.TryAdd(address, new MemberHealth());
+    public void AddMember(Uri address) => _healthByAddress.TryAdd(address, new MemberHealth());
 
     /// <summary>The member to try next and how long to wait before that; null when none may be used.</summary>
     public (Uri Address, TimeSpan Delay)? SelectNext(TimeSpan now)

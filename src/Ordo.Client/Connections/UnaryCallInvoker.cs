@@ -22,7 +22,7 @@ internal sealed class UnaryCallInvoker(
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
 
-    public TimeSpan DefaultDeadline => settings.Elapsed + settings.Timeout;
+    public TimeSpan DeadlineForNewCall => settings.ElapsedSinceCreation + settings.CallTimeout;
 
     /// <summary>A read, which may be asked any number of times.</summary>
     public async Task<TReply> InvokeReadAsync<TRequest, TReply>(
@@ -32,7 +32,7 @@ internal sealed class UnaryCallInvoker(
     )
     {
         ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
-        return await InvokeAsync(method, request, DefaultDeadline, static _ => { }, cancellationToken)
+        return await InvokeAsync(method, request, DeadlineForNewCall, static _ => { }, cancellationToken)
             .ConfigureAwait(false);
     }
 
@@ -45,7 +45,7 @@ internal sealed class UnaryCallInvoker(
         return await InvokeAsync(
                 DescribeRpc,
                 new DescribeRequest(),
-                DefaultDeadline,
+                DeadlineForNewCall,
                 static _ => { },
                 cancellationToken,
                 waitForReady: false
@@ -156,7 +156,7 @@ internal sealed class UnaryCallInvoker(
             var requests = openSessions.Select(session => new CloseSessionRequest { SessionId = session });
             await Task.WhenAll(
                     requests.Select(request =>
-                        connection.Channel.CallAsync(
+                        connection.Channel.CallUnaryAsync(
                             static (member, request, options) =>
                                 member.SequencesClient.CloseSessionAsync(request, options),
                             request,
@@ -178,17 +178,20 @@ internal sealed class UnaryCallInvoker(
     /// There is none within the time, or another attempt is of no use.
     /// </exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the members belong to another cluster.</exception>
-    public async Task<MemberConnection?> ConnectAsync(TimeSpan deadline, CancellationToken cancellationToken)
+    public async Task<MemberConnection?> GetStreamingConnectionAsync(
+        TimeSpan deadline,
+        CancellationToken cancellationToken
+    )
     {
         ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
         return await TryGetConnectionAsync(deadline, waitForReady: true, cancellationToken).ConfigureAwait(false);
     }
 
-    private string WithinTimeoutPhrase => $"within {settings.Timeout.TotalSeconds:0.###} s";
+    private string WithinTimeoutPhrase => $"within {settings.CallTimeout.TotalSeconds:0.###} s";
 
     private TimeSpan GetRemainingTime(TimeSpan deadline)
     {
-        var remaining = deadline - settings.Elapsed;
+        var remaining = deadline - settings.ElapsedSinceCreation;
         return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;
     }
 
@@ -207,7 +210,7 @@ internal sealed class UnaryCallInvoker(
                 .ConfigureAwait(false);
             if (connection is null)
             {
-                if (connections.BootstrappingMemberReply is TReply bootstrappingReply)
+                if (connections.BootstrappingDescribeReply is TReply bootstrappingReply)
                 {
                     return bootstrappingReply; // To Describe, that is an answer; nothing else can be asked of such a member.
                 }
@@ -221,22 +224,22 @@ internal sealed class UnaryCallInvoker(
             try
             {
                 var reply = await connection
-                    .Channel.CallAsync(method, request, attemptTimeout, cancellationToken)
+                    .Channel.CallUnaryAsync(method, request, attemptTimeout, cancellationToken)
                     .ConfigureAwait(false);
-                RecordResponse(connection, request);
+                ReportSuccessUnlessLocalRead(connection, request);
                 return reply;
             }
             catch (MemberCallException failure)
             {
-                wasSent |= failure.WasSent;
+                wasSent |= failure.WasRequestSent;
                 onFailure(failure);
-                if (ProtocolMapper.ToRejection(failure) is { } rejection)
+                if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
                 {
-                    RecordResponse(connection, request);
+                    ReportSuccessUnlessLocalRead(connection, request);
                     throw rejection;
                 }
 
-                RecordFailure(connection, failure, isCallerDeadline: attemptTimeout == remaining);
+                ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout == remaining);
             }
 
             await DelayBeforeRetryAsync(deadline, cancellationToken).ConfigureAwait(false);
@@ -261,7 +264,7 @@ internal sealed class UnaryCallInvoker(
             );
         }
 
-        if (!waitForReady && !connections.CanConnectNow)
+        if (!waitForReady && !connections.IsConnectedOrCanTrySoon)
         {
             throw new OrdoUnavailableException($"No member answers. Last: {connections.LastFailureMessage}");
         }
@@ -269,7 +272,7 @@ internal sealed class UnaryCallInvoker(
         try
         {
             var connection = await connections
-                .TryGetConnectionAsync()
+                .TryGetOrCreateConnectionAsync()
                 .AsTask()
                 .WaitAsync(remaining, settings.Clock, cancellationToken)
                 .ConfigureAwait(false);
@@ -285,7 +288,7 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    private void RecordResponse(MemberConnection connection, object? request)
+    private void ReportSuccessUnlessLocalRead(MemberConnection connection, object? request)
     {
         // What a member says without asking the others does not show that it is of use.
         if (
@@ -299,22 +302,22 @@ internal sealed class UnaryCallInvoker(
             )
         )
         {
-            connections.ReportSuccess(connection);
+            connections.ReportCallSuccess(connection);
         }
     }
 
     /// <summary>
     /// Leaves a connection that failed, and lets a member that answers that it does not do it now be asked again.
     /// </summary>
-    public void RecordFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
+    public void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
     {
         if (failure.ReasonCode.Length > 0)
         {
-            connections.ReportUnavailable(connection);
+            connections.ReportUnavailableResponse(connection);
         }
         else if (!isCallerDeadline || failure.StatusCode != StatusCode.DeadlineExceeded) // That a call's own time is over says nothing of the member.
         {
-            connections.ReportFailure(connection, failure.Message);
+            connections.ReportFailureAndDisconnect(connection, failure.Message);
         }
     }
 

@@ -9,28 +9,32 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
         IAsyncDisposable
     where TState : class, new()
 {
-    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan JoinRetryInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly CancellationTokenSource _joinCancellationSource = new();
 
     /// <summary>Completes when the replica has joined, or fails with the first error that is not temporary.</summary>
-    private readonly TaskCompletionSource _joined = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _joinCompletionSource = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
-    private Task _joinTask = Task.CompletedTask;
+    private Task _joinRetryLoopTask = Task.CompletedTask;
 
     public Replica<TState> Replica => replica;
 
     /// <summary>Waits for a limited time, because the quorum may depend on hosts that start after this one.</summary>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        _joinTask = DetachedExecutionContext.RunAsync(() => JoinAsync(_stopSource.Token));
+        _joinRetryLoopTask = DetachedExecutionContext.RunAsync(() =>
+            JoinWithRetriesAsync(_joinCancellationSource.Token)
+        );
         try
         {
-            await _joined.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(false);
+            await _joinCompletionSource.Task.WaitAsync(options.StartTimeout, cancellationToken).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
-            LogNotJoined(options.Logger, replica.Topic.Name, options.StartTimeout.TotalSeconds);
+            LogJoinTimedOut(options.Logger, replica.Topic.Name, options.StartTimeout.TotalSeconds);
         }
     }
 
@@ -38,19 +42,19 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
 
     public async ValueTask DisposeAsync()
     {
-        await _stopSource.CancelAsync().ConfigureAwait(false);
-        await _joinTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await _joinCancellationSource.CancelAsync().ConfigureAwait(false);
+        await _joinRetryLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await replica.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task JoinAsync(CancellationToken cancellationToken)
+    private async Task JoinWithRetriesAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
                 await replica.JoinAsync(cancellationToken).ConfigureAwait(false);
-                _joined.TrySetResult();
+                _joinCompletionSource.TrySetResult();
                 return;
             }
             catch (OrdoException failure) when (failure is not OrdoRejectedException)
@@ -59,11 +63,11 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
             }
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
-                _joined.TrySetException(failure);
-                _ = _joined.Task.Exception; // After the timeout, only the log and the health check report it.
+                _joinCompletionSource.TrySetException(failure);
+                _ = _joinCompletionSource.Task.Exception; // After the timeout, only the log and the health check report it.
             }
 
-            await Task.Delay(RetryInterval, cancellationToken).ConfigureAwait(false);
+            await Task.Delay(JoinRetryInterval, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -72,5 +76,5 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
         Level = LogLevel.Warning,
         Message = "The replica of {Topic} did not join within {Seconds} s. It keeps trying in the background."
     )]
-    private static partial void LogNotJoined(ILogger logger, string topic, double seconds);
+    private static partial void LogJoinTimedOut(ILogger logger, string topic, double seconds);
 }

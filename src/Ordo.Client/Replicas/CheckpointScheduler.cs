@@ -11,19 +11,19 @@ namespace Ordo.Client;
 internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions options, bool isUnderTest)
 {
     private const long CheckpointIntervalBytes = 8 * 1024 * 1024;
-    private const long InitialCheckpointsUnderTest = 100;
+    private const long TestModeEveryCommandCheckpointCount = 100;
 
-    private long _checkpointOffset;
+    private long _lastCheckpointOffset;
     private long _nextCheckpointOffset = options.CheckpointInterval;
     private long _bytesSinceCheckpoint;
     private long _stateSizeInBytes;
-    private volatile Exception? _lastFailure;
+    private volatile Exception? _lastSaveFailure;
 
     /// <summary>Why the state could not be saved at the last attempt, or null if it could.</summary>
-    public Exception? LastFailure => _lastFailure;
+    public Exception? LastSaveFailure => _lastSaveFailure;
 
     /// <summary>Creates the topic so that commands go once two checkpoints cover them, and never before.</summary>
-    public async Task CreateTopicAsync(CancellationToken cancellationToken)
+    public async Task CreateTopicWithRetentionAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -47,7 +47,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     public void OnCheckpointLoaded(TopicCheckpoint? checkpoint) =>
         ScheduleNext(checkpoint?.Offset ?? 0, checkpoint?.State.Length ?? 0);
 
-    public bool IsDue(TopicMessage message)
+    public bool RecordMessageAndCheckIfDue(TopicMessage message)
     {
         _bytesSinceCheckpoint += message.Data.Length;
         return message.Offset >= _nextCheckpointOffset
@@ -60,7 +60,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// </summary>
     /// <param name="lastMessage">The last message that the state covers.</param>
     /// <param name="encode">Creates a verified checkpoint, or throws.</param>
-    public async Task SaveCheckpointAsync(
+    public async Task SaveUnlessNewerCheckpointExistsAsync(
         TopicMessage lastMessage,
         Func<byte[]> encode,
         CancellationToken cancellationToken
@@ -70,16 +70,16 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
         try
         {
             var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
-            if (topicInfo?.Id == lastMessage.TopicId && topicInfo.CheckpointOffset > _checkpointOffset)
+            if (topicInfo?.Id == lastMessage.TopicId && topicInfo.CheckpointOffset > _lastCheckpointOffset)
             {
-                _lastFailure = null;
+                _lastSaveFailure = null;
                 ScheduleNext(topicInfo.CheckpointOffset, _stateSizeInBytes);
                 return;
             }
 
             var state = encode();
             await topic.SaveCheckpointAsync(lastMessage, state, cancellationToken).ConfigureAwait(false);
-            _lastFailure = null;
+            _lastSaveFailure = null;
             ScheduleNext(offset, state.Length);
         }
 #pragma warning disable CA1031 // The replica itself is sound, and without a checkpoint no message is trimmed.
@@ -92,11 +92,11 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             }
             else
             {
-                _lastFailure = failure;
+                _lastSaveFailure = failure;
                 LogCheckpointFailed(options.Logger, failure, topic.Name, failure.Message);
             }
 
-            ScheduleNext(_checkpointOffset, _stateSizeInBytes);
+            ScheduleNext(_lastCheckpointOffset, _stateSizeInBytes);
             _nextCheckpointOffset = isUnderTest ? offset + 1 : offset + (options.CheckpointInterval / 10) + 1;
         }
     }
@@ -116,14 +116,14 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// <summary>Replicas take turns by chance: the first one whose turn it is saves for all.</summary>
     private void ScheduleNext(long offset, long stateBytes)
     {
-        (_checkpointOffset, _bytesSinceCheckpoint, _stateSizeInBytes) = (offset, 0, stateBytes);
+        (_lastCheckpointOffset, _bytesSinceCheckpoint, _stateSizeInBytes) = (offset, 0, stateBytes);
         _nextCheckpointOffset =
             offset + options.CheckpointInterval + Random.Shared.NextInt64((options.CheckpointInterval / 4) + 1);
         if (isUnderTest)
         {
             _nextCheckpointOffset = Math.Min(
                 _nextCheckpointOffset,
-                offset + (offset < InitialCheckpointsUnderTest ? 1 : offset / 10)
+                offset + (offset < TestModeEveryCommandCheckpointCount ? 1 : offset / 10)
             );
         }
     }

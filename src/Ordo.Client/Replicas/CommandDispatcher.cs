@@ -37,12 +37,12 @@ internal abstract class CommandDispatcher<TState>
 
     /// <summary>Serializes a command, and verifies that the replicas will read the same data.</summary>
     /// <exception cref="ArgumentException">The JSON would lose data. The message names the field.</exception>
-    public byte[] SerializeCommand<TCommand>(TCommand command, JsonSerializerOptions options)
+    public byte[] SerializeAndVerifyCommand<TCommand>(TCommand command, JsonSerializerOptions options)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(command, options);
         if (
             command is not null
-            && FieldComparer.FindCommandDifference(command, DeserializeCommand(json, options)) is { } difference
+            && ObjectGraphComparer.FindCommandDifference(command, DeserializeCommand(json, options)) is { } difference
         )
         {
             throw new ArgumentException(

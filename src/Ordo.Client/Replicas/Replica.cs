@@ -28,32 +28,32 @@ internal sealed partial class Replica<TState>(
     private const string KeyedCommandContentTypePrefix = "application/json; key=";
 
     /// <summary>How long one command may take before the replica counts as stuck.</summary>
-    private const long MaxApplyMs = 10_000;
+    private const long StuckApplyThresholdMs = 10_000;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1); // Between two looks whether a command is skipped, or the cluster there.
 
     private readonly CommandDispatcher<TState> _dispatcher = CommandDispatcher<TState>.Create();
-    private readonly CheckpointFormat<TState> _checkpointFormat = new(serializer);
+    private readonly CheckpointCodec<TState> _checkpointCodec = new(serializer);
     private readonly StoredResultCache _resultCache = CreateResultCache(options);
-    private readonly ReplicaRegistry? _registry = (topic as IReplicaOwner)?.Replicas;
-    private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingCommands = new();
-    private readonly PriorityQueue<TaskCompletionSource, long> _offsetWaiters = new();
+    private readonly ReplicaRegistry? _registry = (topic as IReplicaRegistryProvider)?.Replicas;
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingResultsByCommandId = new();
+    private readonly PriorityQueue<TaskCompletionSource, long> _appliedOffsetWaiters = new();
     private readonly CheckpointScheduler _checkpointScheduler = new(topic, options, IsUnderTest(topic));
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly CancellationTokenSource _disposeTokenSource = new();
     private readonly Lock _lock = new();
     private readonly string _replicaId = $"{Random.Shared.NextInt64():x16}";
-    private Task _runTask = Task.CompletedTask;
+    private Task _applyLoopTask = Task.CompletedTask;
     private TState? _state;
-    private TopicCursor _cursor;
+    private TopicCursor _nextMessageCursor;
     private long _minReadableOffset; // How far reads have seen it: while it is built again they wait for that.
-    private long _commandCounter;
+    private long _lastCommandNumber;
     private long _applyingSinceMs; // Zero while no command is being applied.
     private volatile bool _hasJoined;
     private volatile Exception? _lastTopicFailure; // What keeps the loop from following the topic.
-    private volatile Stall? _stall;
+    private volatile StallInfo? _currentStall;
 
     /// <summary>What this copy cannot take: the command at a place, or where it is to begin; and why.</summary>
-    private sealed record Stall(TopicCursor Cursor, bool OccurredWhileLoading, Exception Cause);
+    private sealed record StallInfo(TopicCursor Cursor, bool OccurredWhileLoadingCheckpoint, Exception Cause);
 
     public ITopic Topic => topic;
 
@@ -63,7 +63,7 @@ internal sealed partial class Replica<TState>(
         {
             lock (_lock)
             {
-                return Math.Max(0, _cursor.Offset - 1);
+                return Math.Max(0, _nextMessageCursor.Offset - 1);
             }
         }
     }
@@ -73,7 +73,7 @@ internal sealed partial class Replica<TState>(
         ArgumentNullException.ThrowIfNull(query);
         lock (_lock)
         {
-            return _hasJoined && _state is { } state && _cursor.Offset >= _minReadableOffset
+            return _hasJoined && _state is { } state && _nextMessageCursor.Offset >= _minReadableOffset
                 ? query(state)
                 : throw CreateNotJoinedException();
         }
@@ -90,7 +90,7 @@ internal sealed partial class Replica<TState>(
         {
             result = new HealthCheckResult(context.Registration.FailureStatus, description, cause);
         }
-        else if (_checkpointScheduler.LastFailure is { } failure)
+        else if (_checkpointScheduler.LastSaveFailure is { } failure)
         {
             result = HealthCheckResult.Degraded(
                 $"Cannot checkpoint the replica of {topic.Name}. {failure.Message}",
@@ -104,10 +104,10 @@ internal sealed partial class Replica<TState>(
     /// <summary>Starts to keep up, and waits until this copy has what there is now.</summary>
     public async Task JoinAsync(CancellationToken cancellationToken)
     {
-        if (_runTask.IsCompleted)
+        if (_applyLoopTask.IsCompleted)
         {
             _registry?.Add(this);
-            _runTask = DetachedExecutionContext.RunAsync(() => RunAsync(_stopSource.Token));
+            _applyLoopTask = DetachedExecutionContext.RunAsync(() => RunApplyLoopAsync(_disposeTokenSource.Token));
         }
 
         try
@@ -116,7 +116,7 @@ internal sealed partial class Replica<TState>(
         }
         catch (OrdoException failure)
             when (failure is OrdoRejectedException or OrdoUnavailableException
-                && _stall is { OccurredWhileLoading: false } stall
+                && _currentStall is { OccurredWhileLoadingCheckpoint: false } stall
             )
         {
             await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
@@ -142,7 +142,7 @@ internal sealed partial class Replica<TState>(
     )
     {
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
-        var json = _dispatcher.SerializeCommand(command, options.JsonOptions);
+        var json = _dispatcher.SerializeAndVerifyCommand(command, options.JsonOptions);
         var submitTask = idempotencyKey is null
             ? SubmitWithoutKeyAsync(json, cancellationToken)
             : SubmitWithKeyAsync(json, idempotencyKey, cancellationToken);
@@ -151,19 +151,19 @@ internal sealed partial class Replica<TState>(
 
     public async ValueTask DisposeAsync()
     {
-        if (!_stopSource.IsCancellationRequested)
+        if (!_disposeTokenSource.IsCancellationRequested)
         {
             _registry?.Remove(this);
-            await _stopSource.CancelAsync().ConfigureAwait(false);
-            await _runTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _disposeTokenSource.CancelAsync().ConfigureAwait(false);
+            await _applyLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             FailPendingCommands(
                 new OrdoOutcomeUnknownException("The replica was closed before the command was applied here.")
             );
-            FailWaiters(new OrdoUnavailableException("The replica was closed."));
+            FailAppliedOffsetWaiters(new OrdoUnavailableException("The replica was closed."));
         }
     }
 
-    private static bool IsUnderTest(ITopic topic) => topic is IReplicaOwner { Replicas.IsUnderTest: true };
+    private static bool IsUnderTest(ITopic topic) => topic is IReplicaRegistryProvider { Replicas.IsUnderTest: true };
 
     private static StoredResultCache CreateResultCache(ReplicaOptions options)
     {
@@ -176,9 +176,9 @@ internal sealed partial class Replica<TState>(
 
     private (string Description, Exception? Cause)? FindHealthProblem()
     {
-        if (_stall is { } stall)
+        if (_currentStall is { } stall)
         {
-            return (FormatStall(stall), stall.Cause);
+            return (FormatStallMessage(stall), stall.Cause);
         }
 
         if (_lastTopicFailure is { } failure)
@@ -187,9 +187,12 @@ internal sealed partial class Replica<TState>(
         }
 
         var applyingSinceMs = Volatile.Read(ref _applyingSinceMs);
-        if (applyingSinceMs != 0 && Environment.TickCount64 - applyingSinceMs > MaxApplyMs)
+        if (applyingSinceMs != 0 && Environment.TickCount64 - applyingSinceMs > StuckApplyThresholdMs)
         {
-            return ($"The replica of {topic.Name} has spent more than {MaxApplyMs / 1000} s on one command.", null);
+            return (
+                $"The replica of {topic.Name} has spent more than {StuckApplyThresholdMs / 1000} s on one command.",
+                null
+            );
         }
 
         return _hasJoined ? null : ($"The replica of {topic.Name} has not joined yet.", null);
@@ -200,8 +203,8 @@ internal sealed partial class Replica<TState>(
 
     private void ThrowIfCannotSubmit()
     {
-        ObjectDisposedException.ThrowIf(_stopSource.IsCancellationRequested, this);
-        if (_stall is { } stall)
+        ObjectDisposedException.ThrowIf(_disposeTokenSource.IsCancellationRequested, this);
+        if (_currentStall is { } stall)
         {
             throw CreateStallException(stall);
         }
@@ -228,7 +231,8 @@ internal sealed partial class Replica<TState>(
 
         try
         {
-            return await PublishWithKeyAsync(json, idempotencyKey, keyHash, cancellationToken).ConfigureAwait(false);
+            return await PublishWithKeyAndAwaitResultAsync(json, idempotencyKey, keyHash, cancellationToken)
+                .ConfigureAwait(false);
         }
         finally
         {
@@ -239,7 +243,7 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    private async Task<object?> PublishWithKeyAsync(
+    private async Task<object?> PublishWithKeyAndAwaitResultAsync(
         byte[] json,
         string idempotencyKey,
         string keyHash,
@@ -284,9 +288,9 @@ internal sealed partial class Replica<TState>(
 
     private async Task<object?> SubmitWithoutKeyAsync(byte[] json, CancellationToken cancellationToken)
     {
-        var id = $"{_replicaId}-{Interlocked.Increment(ref _commandCounter)}";
+        var id = $"{_replicaId}-{Interlocked.Increment(ref _lastCommandNumber)}";
         var applied = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _pendingCommands[id] = applied;
+        _pendingResultsByCommandId[id] = applied;
         try
         {
             ThrowIfCannotSubmit(); // This follows the registration, so that a later stop also ends this wait.
@@ -309,11 +313,11 @@ internal sealed partial class Replica<TState>(
         }
         finally
         {
-            _pendingCommands.TryRemove(id, out _);
+            _pendingResultsByCommandId.TryRemove(id, out _);
         }
     }
 
-    private async Task RunAsync(CancellationToken cancellationToken)
+    private async Task RunApplyLoopAsync(CancellationToken cancellationToken)
     {
         while (!cancellationToken.IsCancellationRequested)
         {
@@ -321,7 +325,7 @@ internal sealed partial class Replica<TState>(
             {
                 if (_state is null)
                 {
-                    await LoadLatestCheckpointAsync(cancellationToken).ConfigureAwait(false);
+                    await EnsureTopicAndLoadCheckpointAsync(cancellationToken).ConfigureAwait(false);
                 }
                 else if (_lastTopicFailure is not null)
                 {
@@ -330,7 +334,7 @@ internal sealed partial class Replica<TState>(
                 }
 
                 _lastTopicFailure = null;
-                await ApplyMessagesAsync(cancellationToken).ConfigureAwait(false);
+                await ApplyMessagesAndCheckpointAsync(cancellationToken).ConfigureAwait(false);
                 if (_state is null)
                 {
                     continue;
@@ -358,7 +362,7 @@ internal sealed partial class Replica<TState>(
             catch (Exception failure)
 #pragma warning restore CA1031
             {
-                if (failure.Message != _lastTopicFailure?.Message && failure.Message != _stall?.Cause.Message)
+                if (failure.Message != _lastTopicFailure?.Message && failure.Message != _currentStall?.Cause.Message)
                 {
                     LogRetrying(options.Logger, topic.Name, failure.Message); // Once, however long it lasts.
                 }
@@ -366,7 +370,7 @@ internal sealed partial class Replica<TState>(
                 _lastTopicFailure = failure;
                 if (failure is OrdoRejectedException rejection)
                 {
-                    FailWaiters(rejection); // Waiting does not help, for example if a permission is missing.
+                    FailAppliedOffsetWaiters(rejection); // Waiting does not help, for example if a permission is missing.
                 }
             }
 
@@ -375,12 +379,12 @@ internal sealed partial class Replica<TState>(
     }
 
     /// <summary>Takes over the newest checkpoint, or begins with nothing.</summary>
-    private async Task LoadLatestCheckpointAsync(CancellationToken cancellationToken)
+    private async Task EnsureTopicAndLoadCheckpointAsync(CancellationToken cancellationToken)
     {
         var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
         if (topicInfo is null)
         {
-            await _checkpointScheduler.CreateTopicAsync(cancellationToken).ConfigureAwait(false);
+            await _checkpointScheduler.CreateTopicWithRetentionAsync(cancellationToken).ConfigureAwait(false);
             topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false)
                 ?? throw new OrdoUnavailableException("The topic was removed.");
         }
@@ -397,73 +401,79 @@ internal sealed partial class Replica<TState>(
                 );
             }
 
-            var (state, results) = checkpoint is null ? (new TState(), []) : _checkpointFormat.Decode(checkpoint.State);
-            ResetState(state, results, cursor);
+            var (state, results) = checkpoint is null ? (new TState(), []) : _checkpointCodec.Decode(checkpoint.State);
+            ReplaceStateAndCursor(state, results, cursor);
         }
         catch (NotSupportedException failure)
         {
-            EnterStall(new Stall(cursor, OccurredWhileLoading: true, failure));
-            throw CreateStallException(_stall!);
+            EnterStall(new StallInfo(cursor, OccurredWhileLoadingCheckpoint: true, failure));
+            throw CreateStallException(_currentStall!);
         }
 
         _checkpointScheduler.OnCheckpointLoaded(checkpoint);
-        NotifyWaiters();
+        CompleteAppliedOffsetWaiters();
     }
 
-    private void ResetState(TState state, StoredResult[] results, TopicCursor cursor)
+    private void ReplaceStateAndCursor(TState state, StoredCommandResult[] results, TopicCursor cursor)
     {
         bool isRecreatedTopic;
         lock (_lock)
         {
-            isRecreatedTopic = _cursor.TopicId != 0 && _cursor.TopicId != cursor.TopicId;
+            isRecreatedTopic = _nextMessageCursor.TopicId != 0 && _nextMessageCursor.TopicId != cursor.TopicId;
             _minReadableOffset = isRecreatedTopic ? 0 : _minReadableOffset;
-            (_state, _cursor) = (state, cursor);
-            _resultCache.Load(results);
+            (_state, _nextMessageCursor) = (state, cursor);
+            _resultCache.ReplaceAll(results);
         }
 
         if (isRecreatedTopic)
         {
             LogTopicRecreated(options.Logger, topic.Name, Math.Max(0, cursor.Offset - 1));
-            FailWaiters(new OrdoUnavailableException($"The topic {topic.Name} was removed, and created again."));
+            FailAppliedOffsetWaiters(
+                new OrdoUnavailableException($"The topic {topic.Name} was removed, and created again.")
+            );
         }
 
         if (
-            _stall is { } stall
+            _currentStall is { } stall
             && (
-                stall.OccurredWhileLoading
+                stall.OccurredWhileLoadingCheckpoint
                 || stall.Cursor.TopicId != cursor.TopicId
                 || stall.Cursor.Offset < cursor.Offset
             )
         )
         {
-            _stall = null; // It was about something that this copy need not take any more.
+            _currentStall = null; // It was about something that this copy need not take any more.
         }
     }
 
     /// <summary>Applies what comes, until a command cannot be applied.</summary>
-    private async Task ApplyMessagesAsync(CancellationToken cancellationToken)
+    private async Task ApplyMessagesAndCheckpointAsync(CancellationToken cancellationToken)
     {
-        await foreach (var message in topic.ReadAsync(_cursor, cancellationToken).ConfigureAwait(false))
+        await foreach (var message in topic.ReadAsync(_nextMessageCursor, cancellationToken).ConfigureAwait(false))
         {
-            var isDue = _checkpointScheduler.IsDue(message);
+            var isDue = _checkpointScheduler.RecordMessageAndCheckIfDue(message);
             byte[]? verifiedState = null;
             if (message.IsSkipped)
             {
                 SkipMessage(message);
             }
             else if (
-                message.Offset == _stall?.Cursor.Offset
+                message.Offset == _currentStall?.Cursor.Offset
                 || !TryApply(message, verifyState: isDue && IsUnderTest(topic), out verifiedState)
             )
             {
                 return;
             }
 
-            NotifyWaiters();
+            CompleteAppliedOffsetWaiters();
             if (isDue)
             {
                 await _checkpointScheduler
-                    .SaveCheckpointAsync(message, () => EncodeCheckpoint(verifiedState), cancellationToken)
+                    .SaveUnlessNewerCheckpointExistsAsync(
+                        message,
+                        () => EncodeCheckpoint(verifiedState),
+                        cancellationToken
+                    )
                     .ConfigureAwait(false);
             }
         }
@@ -486,7 +496,7 @@ internal sealed partial class Replica<TState>(
                 result = _dispatcher.Apply(state, command);
                 if (verifyState)
                 {
-                    verifiedState = _checkpointFormat.EncodeState(state);
+                    verifiedState = _checkpointCodec.EncodeAndVerifyState(state);
                 }
 
                 if (message.ContentType.StartsWith(KeyedCommandContentTypePrefix, StringComparison.Ordinal))
@@ -498,8 +508,8 @@ internal sealed partial class Replica<TState>(
                     );
                 }
 
-                (_state, _cursor) = (state, message.NextCursor);
-                _minReadableOffset = Math.Max(_minReadableOffset, _cursor.Offset);
+                (_state, _nextMessageCursor) = (state, message.NextCursor);
+                _minReadableOffset = Math.Max(_minReadableOffset, _nextMessageCursor.Offset);
             }
         }
 #pragma warning disable CA1031 // Whatever a command throws stops this replica, and is told.
@@ -507,7 +517,11 @@ internal sealed partial class Replica<TState>(
 #pragma warning restore CA1031
         {
             EnterStall(
-                new Stall(new TopicCursor(message.Offset, message.TopicId), OccurredWhileLoading: false, failure)
+                new StallInfo(
+                    new TopicCursor(message.Offset, message.TopicId),
+                    OccurredWhileLoadingCheckpoint: false,
+                    failure
+                )
             );
             return false;
         }
@@ -518,7 +532,10 @@ internal sealed partial class Replica<TState>(
 
         if (
             message.ContentType.StartsWith(CommandContentTypePrefix, StringComparison.Ordinal)
-            && _pendingCommands.TryGetValue(message.ContentType[CommandContentTypePrefix.Length..], out var applied)
+            && _pendingResultsByCommandId.TryGetValue(
+                message.ContentType[CommandContentTypePrefix.Length..],
+                out var applied
+            )
         )
         {
             applied.TrySetResult(result);
@@ -531,33 +548,33 @@ internal sealed partial class Replica<TState>(
     {
         lock (_lock)
         {
-            _cursor = message.NextCursor;
+            _nextMessageCursor = message.NextCursor;
         }
 
-        if (message.Offset == _stall?.Cursor.Offset)
+        if (message.Offset == _currentStall?.Cursor.Offset)
         {
-            _stall = null;
-            LogResumed(options.Logger, topic.Name, message.Offset);
+            _currentStall = null;
+            LogResumedAfterSkip(options.Logger, topic.Name, message.Offset);
         }
     }
 
-    private void EnterStall(Stall stall)
+    private void EnterStall(StallInfo stall)
     {
-        if (_stall?.Cursor != stall.Cursor)
+        if (_currentStall?.Cursor != stall.Cursor)
         {
-            LogStalled(options.Logger, stall.Cause, FormatStall(stall));
+            LogStalled(options.Logger, stall.Cause, FormatStallMessage(stall));
         }
 
-        _stall = stall;
-        FailPendingCommands(new OrdoOutcomeUnknownException(FormatStall(stall), stall.Cause));
-        FailWaiters(CreateStallException(stall));
+        _currentStall = stall;
+        FailPendingCommands(new OrdoOutcomeUnknownException(FormatStallMessage(stall), stall.Cause));
+        FailAppliedOffsetWaiters(CreateStallException(stall));
     }
 
     /// <summary>Needs no lock, because only the loop that calls it changes the state.</summary>
     private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
-            ? _checkpointFormat.Encode(_state!, _resultCache.All)
-            : CheckpointFormat<TState>.CombineStateAndResults(verifiedState, _resultCache.All);
+            ? _checkpointCodec.EncodeAndVerify(_state!, _resultCache.All)
+            : CheckpointCodec<TState>.CombineStateAndResults(verifiedState, _resultCache.All);
 
     /// <summary>Completes when the message at a place is applied.</summary>
     private Task WaitUntilAppliedAsync(TopicCursor cursor)
@@ -566,32 +583,35 @@ internal sealed partial class Replica<TState>(
         {
             if (
                 _state is not null
-                && _cursor.Offset > cursor.Offset
-                && (_cursor.TopicId == cursor.TopicId || cursor.TopicId == 0)
+                && _nextMessageCursor.Offset > cursor.Offset
+                && (_nextMessageCursor.TopicId == cursor.TopicId || cursor.TopicId == 0)
             )
             {
                 return Task.CompletedTask;
             }
 
-            ObjectDisposedException.ThrowIf(_stopSource.IsCancellationRequested, this);
-            if (_stall is { } stall && (stall.OccurredWhileLoading || stall.Cursor.Offset <= cursor.Offset))
+            ObjectDisposedException.ThrowIf(_disposeTokenSource.IsCancellationRequested, this);
+            if (
+                _currentStall is { } stall
+                && (stall.OccurredWhileLoadingCheckpoint || stall.Cursor.Offset <= cursor.Offset)
+            )
             {
                 return Task.FromException(CreateStallException(stall));
             }
 
             var waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _offsetWaiters.Enqueue(waiter, cursor.Offset);
+            _appliedOffsetWaiters.Enqueue(waiter, cursor.Offset);
             return waiter.Task;
         }
     }
 
-    private void NotifyWaiters()
+    private void CompleteAppliedOffsetWaiters()
     {
         lock (_lock)
         {
-            while (_offsetWaiters.TryPeek(out var waiter, out var offset) && offset < _cursor.Offset)
+            while (_appliedOffsetWaiters.TryPeek(out var waiter, out var offset) && offset < _nextMessageCursor.Offset)
             {
-                _offsetWaiters.Dequeue();
+                _appliedOffsetWaiters.Dequeue();
                 waiter.TrySetResult();
             }
         }
@@ -599,18 +619,18 @@ internal sealed partial class Replica<TState>(
 
     private void FailPendingCommands(OrdoException failure)
     {
-        foreach (var (_, applied) in _pendingCommands)
+        foreach (var (_, applied) in _pendingResultsByCommandId)
         {
             applied.TrySetException(failure);
             _ = applied.Task.Exception; // Its caller may still be publishing, and hear of that instead.
         }
     }
 
-    private void FailWaiters(OrdoException failure)
+    private void FailAppliedOffsetWaiters(OrdoException failure)
     {
         lock (_lock)
         {
-            while (_offsetWaiters.TryDequeue(out var waiter, out _))
+            while (_appliedOffsetWaiters.TryDequeue(out var waiter, out _))
             {
                 waiter.TrySetException(failure);
             }
@@ -618,11 +638,11 @@ internal sealed partial class Replica<TState>(
     }
 
     /// <summary>Repeating is of no use before somebody does something.</summary>
-    private OrdoRejectedException CreateStallException(Stall stall) =>
-        new(OrdoErrorCode.InvalidRequest, FormatStall(stall), stall.Cause);
+    private OrdoRejectedException CreateStallException(StallInfo stall) =>
+        new(OrdoErrorCode.InvalidRequest, FormatStallMessage(stall), stall.Cause);
 
-    private string FormatStall(Stall stall) =>
-        stall.OccurredWhileLoading
+    private string FormatStallMessage(StallInfo stall) =>
+        stall.OccurredWhileLoadingCheckpoint
             ? $"The replica of {topic.Name} cannot begin at offset {stall.Cursor.Offset} with this version of {typeof(TState).Name}: {stall.Cause.Message}"
             : $"The replica of {topic.Name} stands still at offset {stall.Cursor.Offset}: {stall.Cause.Message} Run a version that can apply it; or, if no replica has applied it, skip it (ordo topic skip {topic.Name} {stall.Cursor.Offset}).";
 
@@ -644,5 +664,5 @@ internal sealed partial class Replica<TState>(
         Level = LogLevel.Information,
         Message = "The replica of {Topic} goes on: offset {Offset} is skipped."
     )]
-    private static partial void LogResumed(ILogger logger, string topic, long offset);
+    private static partial void LogResumedAfterSkip(ILogger logger, string topic, long offset);
 }

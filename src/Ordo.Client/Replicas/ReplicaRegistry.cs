@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Ordo.Client;
 
 /// <summary>A client, or one of its topics, that keeps track of the client's replicas.</summary>
-internal interface IReplicaOwner
+internal interface IReplicaRegistryProvider
 {
     ReplicaRegistry Replicas { get; }
 }
@@ -25,14 +25,14 @@ internal sealed class ReplicaRegistry
     public void Remove(IHealthCheck replica) => _replicaHealthChecks.TryRemove(replica, out _);
 
     /// <summary>Returns the worst of a client's own health and the health of its replicas.</summary>
-    public static async Task<HealthCheckResult> CombineHealthAsync(
+    public static async Task<HealthCheckResult> CombineClientAndReplicaHealthAsync(
         IOrdoClient? client,
         HealthCheckResult clientHealth,
         HealthCheckContext context
     )
     {
         var worst = clientHealth;
-        foreach (var replica in (client as IReplicaOwner)?.Replicas._replicaHealthChecks.Keys ?? [])
+        foreach (var replica in (client as IReplicaRegistryProvider)?.Replicas._replicaHealthChecks.Keys ?? [])
         {
             var result = await replica.CheckHealthAsync(context).ConfigureAwait(false);
             worst = result.Status < worst.Status ? result : worst;

@@ -6,7 +6,7 @@ namespace Ordo.Client;
 /// <param name="Offset">The offset of the command.</param>
 /// <param name="KeyHash">Identifies the key, because an offset alone may belong to a recreated topic.</param>
 /// <param name="Data">The serialized result, or null if it cannot be serialized.</param>
-internal sealed record StoredResult(long Offset, string KeyHash, byte[]? Data)
+internal sealed record StoredCommandResult(long Offset, string KeyHash, byte[]? Data)
 {
     /// <summary>The original result, in case it cannot be copied. Only replicas that applied it have it.</summary>
     [JsonIgnore]
@@ -24,14 +24,14 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
     private const int MaxBytes = 8 * 1024 * 1024;
 
     private readonly Lazy<FieldSerializer> _serializer = new(createSerializer);
-    private readonly Queue<StoredResult> _resultsOldestFirst = new();
-    private readonly Dictionary<long, StoredResult> _byOffset = [];
-    private readonly Dictionary<string, (int PinCount, StoredResult? Result)> _pinsByKeyHash = [];
+    private readonly Queue<StoredCommandResult> _resultsOldestFirst = new();
+    private readonly Dictionary<long, StoredCommandResult> _byOffset = [];
+    private readonly Dictionary<string, (int PinCount, StoredCommandResult? Result)> _pinsByKeyHash = [];
     private long _totalBytes;
 
-    public IEnumerable<StoredResult> All => _resultsOldestFirst;
+    public IEnumerable<StoredCommandResult> All => _resultsOldestFirst;
 
-    public void Load(IEnumerable<StoredResult> results)
+    public void ReplaceAll(IEnumerable<StoredCommandResult> results)
     {
         _resultsOldestFirst.Clear();
         _byOffset.Clear();
@@ -63,14 +63,14 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
     /// </summary>
     public void Add(long offset, string keyHash, object? result)
     {
-        StoredResult stored;
+        StoredCommandResult stored;
         try
         {
-            stored = new StoredResult(offset, keyHash, _serializer.Value.Serialize(result));
+            stored = new StoredCommandResult(offset, keyHash, _serializer.Value.Serialize(result));
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            stored = new StoredResult(offset, keyHash, Data: null) { Unserialized = result };
+            stored = new StoredCommandResult(offset, keyHash, Data: null) { Unserialized = result };
         }
 
         Add(stored);
@@ -114,7 +114,7 @@ internal sealed class StoredResultCache(Func<FieldSerializer> createSerializer, 
         }
     }
 
-    private void Add(StoredResult result)
+    private void Add(StoredCommandResult result)
     {
         _resultsOldestFirst.Enqueue(result);
         _byOffset[result.Offset] = result;

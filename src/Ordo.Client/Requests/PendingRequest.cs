@@ -15,7 +15,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 {
     private ManualResetValueTaskSourceCore<IdRange> _completionSource = new() { RunContinuationsAsynchronously = true };
     private CancellationTokenRegistration _cancellationRegistration;
-    private TaskCompletionSource<IdRange>? _abandonedOutcome;
+    private TaskCompletionSource<IdRange>? _outcomeSourceAfterCancel;
 
     public string SequenceOrTopicName { get; private set; } = "";
     public int RequestedIdCount { get; private set; }
@@ -28,11 +28,11 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     public IMessage? Payload { get; private set; }
 
     /// <summary>What is not known while its outcome is not.</summary>
-    public string OutcomeUnknownText =>
+    public string OutcomeUnknownPhrase =>
         Payload is null or Protocol.V1.Issue ? "ids may have been given" : "the messages may have been published";
 
     /// <summary>Why a member did not do it, as the last one said that was asked; null when none said so.</summary>
-    public string? UnavailableReason { get; set; }
+    public string? LastUnavailableMessage { get; set; }
 
     /// <summary>Its number in the session of its lane.</summary>
     public ulong RequestNumber { get; set; }
@@ -83,7 +83,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
             ? activity.Id
             : null;
-        (UnresolvedAttemptCount, RetryCount, RetryAt, WasSent, UnavailableReason) = (0, 0, 0, false, null);
+        (UnresolvedAttemptCount, RetryCount, RetryAt, WasSent, LastUnavailableMessage) = (0, 0, 0, false, null);
     }
 
     /// <summary>Lets the caller's token end the wait. When it has ended already, nothing is left behind.</summary>
@@ -92,15 +92,15 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         if (CancellationToken.CanBeCanceled)
         {
             _cancellationRegistration = CancellationToken.UnsafeRegister(
-                static (state, _) => ((CancellationState)state!).Cancel(),
-                new CancellationState(stream, this)
+                static (state, _) => ((CancellationCallbackState)state!).Cancel(),
+                new CancellationCallbackState(stream, this)
             );
         }
     }
 
     public void SetResult(in IdRange ids)
     {
-        if (_abandonedOutcome is { } abandoned)
+        if (_outcomeSourceAfterCancel is { } abandoned)
         {
             abandoned.TrySetResult(ids);
             OrdoClientTelemetry.RecordAbandonedIds(ids.Count);
@@ -113,7 +113,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
     public void SetException(Exception failure)
     {
-        if (_abandonedOutcome is { } abandoned)
+        if (_outcomeSourceAfterCancel is { } abandoned)
         {
             abandoned.TrySetException(failure);
             _ = abandoned.Task.Exception; // Seen: nobody need look at the outcome of what they cancelled.
@@ -125,18 +125,20 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     }
 
     /// <summary>
-    /// Detaches the caller, though its request is under way; <see cref="CancelWait"/> then tells it the exception.
+    /// Detaches the caller, though its request is under way; <see cref="FailCallerTask"/> then tells it the exception.
     /// </summary>
     /// <remarks>
     /// Called under the lane's lock, so that nobody ends the request at the same time; the wait is ended outside.
     /// </remarks>
-    public Exception Abandon()
+    public Exception DetachCallerAndCreateException()
     {
-        _abandonedOutcome = new TaskCompletionSource<IdRange>(TaskCreationOptions.RunContinuationsAsynchronously);
-        return new OrdoCanceledException(_abandonedOutcome.Task, CancellationToken);
+        _outcomeSourceAfterCancel = new TaskCompletionSource<IdRange>(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
+        return new OrdoCanceledException(_outcomeSourceAfterCancel.Task, CancellationToken);
     }
 
-    public void CancelWait(Exception exception) => _completionSource.SetException(exception);
+    public void FailCallerTask(Exception exception) => _completionSource.SetException(exception);
 
     IdRange IValueTaskSource<IdRange>.GetResult(short token) => ConsumeResult(token);
 
@@ -179,7 +181,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
             // A token that is being cancelled at this moment is done with this request when this returns.
             _cancellationRegistration.Dispose();
             Debug.Assert(_completionSource.Version == token, "A result is taken once.");
-            if (_abandonedOutcome is null)
+            if (_outcomeSourceAfterCancel is null)
             {
                 ReturnToPool();
             }
@@ -196,7 +198,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         pool.Return(this);
     }
 
-    private sealed record CancellationState(SessionStream Stream, PendingRequest Request)
+    private sealed record CancellationCallbackState(SessionStream Stream, PendingRequest Request)
     {
         public void Cancel() => Stream.CancelRequest(Request);
     }

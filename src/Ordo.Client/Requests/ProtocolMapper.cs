@@ -8,15 +8,15 @@ namespace Ordo.Client.Requests;
 internal static class ProtocolMapper
 {
     /// <summary>The word for a session that was closed, or idle for too long.</summary>
-    public const string SessionNotFoundReason = "session-not-found";
+    public const string SessionNotFoundReasonCode = "session-not-found";
 
     /// <summary>The word of a member that did not do it, and never will.</summary>
-    public const string UnavailableReason = "unavailable";
+    public const string UnavailableReasonCode = "unavailable";
 
     /// <summary>
     /// The word for an answer that the client is said to wait for no longer: what it was, nobody knows.
     /// </summary>
-    public const string ResponseDiscardedReason = "response-discarded";
+    public const string ResponseDiscardedReasonCode = "response-discarded";
 
     public static IdRange ToIdRange(NextItemReply item) =>
         ToIdRange(item.First, item.Last, item.Step, item.Replayed, item.KeyExpiresMs, item.Text, item.Date);
@@ -71,21 +71,21 @@ internal static class ProtocolMapper
             ]
         );
 
-    public static OrdoRejectedException? ToRejection(MemberCallException failure) =>
-        ToRejection(failure.StatusCode, failure.ReasonCode, failure.Message);
+    public static OrdoRejectedException? ToRejectedExceptionOrNull(MemberCallException failure) =>
+        ToRejectedExceptionOrNull(failure.StatusCode, failure.ReasonCode, failure.Message);
 
     /// <summary>The exception for an answer that is a refusal; null when the outcome is open.</summary>
     /// <remarks>
     /// A status without a word is no member's: it says nothing of the request, except that a server has no such method.
     /// </remarks>
-    public static OrdoRejectedException? ToRejection(StatusCode code, string reason, string detail) =>
+    public static OrdoRejectedException? ToRejectedExceptionOrNull(StatusCode code, string reason, string detail) =>
         (code, reason) switch
         {
             (StatusCode.Unimplemented, _) => new OrdoRejectedException(
                 OrdoErrorCode.InvalidRequest,
                 $"This member is too old for the call: {detail}"
             ),
-            (_, "" or ResponseDiscardedReason or SessionNotFoundReason) => null,
+            (_, "" or ResponseDiscardedReasonCode or SessionNotFoundReasonCode) => null,
             (StatusCode.Unauthenticated or StatusCode.PermissionDenied, _) => new OrdoRejectedException(
                 OrdoErrorCode.AccessDenied,
                 detail
@@ -138,7 +138,7 @@ internal static class ProtocolMapper
     /// <remarks>
     /// Any other refusal says only that this one copy was not done: another one that comes later may be.
     /// </remarks>
-    public static bool IsStoredInSession(OrdoErrorCode errorCode) =>
+    public static bool IsRejectionStoredInSession(OrdoErrorCode errorCode) =>
         errorCode
             is OrdoErrorCode.SequenceNotFound
                 or OrdoErrorCode.ConfigurationMismatch

@@ -10,9 +10,9 @@ internal sealed class RequestFrameBuilder
     /// <summary>
     /// Stands beside what older members do not see: they would give ids of a sequence, and refuse this count.
     /// </summary>
-    private const uint InvalidCountSentinel = uint.MaxValue;
+    private const uint CountSentinelForPayloadRequests = uint.MaxValue;
 
-    private readonly List<NextItem> _items = [];
+    private readonly List<NextItem> _reusableItems = [];
     private int _payloadBytes;
 
     public NextFrame Frame { get; } = new();
@@ -35,16 +35,16 @@ internal sealed class RequestFrameBuilder
     public void Add(PendingRequest request)
     {
         var index = Frame.Items.Count;
-        if (index == _items.Count)
+        if (index == _reusableItems.Count)
         {
-            _items.Add(new NextItem());
+            _reusableItems.Add(new NextItem());
         }
 
-        var item = _items[index];
+        var item = _reusableItems[index];
         item.Number = request.RequestNumber;
         item.Name = request.SequenceOrTopicName;
         item.Count =
-            request.Payload is not null ? InvalidCountSentinel
+            request.Payload is not null ? CountSentinelForPayloadRequests
             : request.RequestedIdCount == 1 ? 0
             : (uint)request.RequestedIdCount;
         item.MustExist = request.MustExist;

@@ -7,22 +7,22 @@ namespace Ordo.Client.Requests;
 /// </summary>
 internal sealed class RequestPool
 {
-    private const int MaxRetained = 4096; // What a client with many callers has under way at once; more go to the collector.
+    private const int MaxIdleRequests = 4096; // What a client with many callers has under way at once; more go to the collector.
 
     private readonly ConcurrentQueue<PendingRequest> _idleRequests = new();
-    private PendingRequest? _fastPathRequest;
-    private int _count;
+    private PendingRequest? _fastPathIdleRequest;
+    private int _idleRequestCount;
 
     public PendingRequest Rent()
     {
-        if (Interlocked.Exchange(ref _fastPathRequest, null) is { } fastItem)
+        if (Interlocked.Exchange(ref _fastPathIdleRequest, null) is { } fastItem)
         {
             return fastItem;
         }
 
         if (_idleRequests.TryDequeue(out var request))
         {
-            Interlocked.Decrement(ref _count);
+            Interlocked.Decrement(ref _idleRequestCount);
             return request;
         }
 
@@ -31,18 +31,18 @@ internal sealed class RequestPool
 
     public void Return(PendingRequest request)
     {
-        if (Interlocked.CompareExchange(ref _fastPathRequest, request, null) is null)
+        if (Interlocked.CompareExchange(ref _fastPathIdleRequest, request, null) is null)
         {
             return;
         }
 
-        if (Interlocked.Increment(ref _count) <= MaxRetained)
+        if (Interlocked.Increment(ref _idleRequestCount) <= MaxIdleRequests)
         {
             _idleRequests.Enqueue(request);
         }
         else
         {
-            Interlocked.Decrement(ref _count);
+            Interlocked.Decrement(ref _idleRequestCount);
         }
     }
 }

@@ -7,15 +7,15 @@ namespace Ordo.Client.Requests;
 /// <summary>The loop: connect, open the session, send again what waits, take answers, and over again.</summary>
 internal sealed partial class SessionStream
 {
-    private readonly Queue<(PendingRequest Request, IdRange Ids, Exception? Failure)> _completions = new();
+    private readonly Queue<(PendingRequest Request, IdRange Ids, Exception? Failure)> _undeliveredOutcomes = new();
     private int _openSessionRetryCount;
 
     /// <summary>
     /// Runs the loop; when a fault of this library breaks it, who waits is told, and the next request starts it again.
     /// </summary>
-    private async Task RunAsync()
+    private async Task RunReceiveLoopAndHandleFaultAsync()
     {
-        var receiveTask = ReceiveLoopAsync();
+        var receiveTask = ConnectAndReceiveLoopAsync();
         await receiveTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!receiveTask.IsCompletedSuccessfully)
         {
@@ -23,22 +23,22 @@ internal sealed partial class SessionStream
         }
     }
 
-    private async Task ReceiveLoopAsync()
+    private async Task ConnectAndReceiveLoopAsync()
     {
-        while (ShouldKeepRunning())
+        while (UpdateReceiveLoopRunningFlag())
         {
-            if (await _connectionManager.TryGetConnectionAsync().ConfigureAwait(false) is not { } connection)
+            if (await _connectionManager.TryGetOrCreateConnectionAsync().ConfigureAwait(false) is not { } connection)
             {
-                FailIfNoUsableMember();
+                FailRequestsIfNoUsableMember();
                 continue;
             }
 
             try
             {
-                await RunStreamAsync(connection).ConfigureAwait(false);
+                await OpenStreamAndReceiveRepliesAsync(connection).ConfigureAwait(false);
             }
             catch (Exception failure)
-                when (_closingToken.IsCancellationRequested
+                when (_clientClosingToken.IsCancellationRequested
                     && failure is MemberCallException or OperationCanceledException
                 )
             {
@@ -46,7 +46,7 @@ internal sealed partial class SessionStream
             }
             catch (MemberCallException failure)
             {
-                _connectionManager.ReportFailure(connection, failure.Message);
+                _connectionManager.ReportFailureAndDisconnect(connection, failure.Message);
             }
             finally
             {
@@ -61,9 +61,9 @@ internal sealed partial class SessionStream
         (PendingRequest Request, IdRange Ids, Exception? Failure)[] completed;
         lock (_lock)
         {
-            _isRunning = false; // The next request starts the loop again, which must not find what is told below.
-            completed = [.. _completions]; // Before the fault.
-            _completions.Clear();
+            _isReceiveLoopRunning = false; // The next request starts the loop again, which must not find what is told below.
+            completed = [.. _undeliveredOutcomes]; // Before the fault.
+            _undeliveredOutcomes.Clear();
             pending = RemoveFailedRequestsLocked(
                 (_, request, _) =>
                     request.UnresolvedAttemptCount == 0
@@ -72,7 +72,7 @@ internal sealed partial class SessionStream
                             fault
                         )
                         : new OrdoOutcomeUnknownException(
-                            $"The client failed while the request was under way: {request.OutcomeUnknownText}. Report the inner exception.",
+                            $"The client failed while the request was under way: {request.OutcomeUnknownPhrase}. Report the inner exception.",
                             fault
                         ),
                 now: 0
@@ -88,24 +88,25 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>Whether somebody waits; otherwise the loop has ended, and the next request starts it again.</summary>
-    private bool ShouldKeepRunning()
+    private bool UpdateReceiveLoopRunningFlag()
     {
         lock (_lock)
         {
-            _isRunning = _requestWindow.Count > 0 && !_closed && !_closingToken.IsCancellationRequested;
-            return _isRunning;
+            _isReceiveLoopRunning =
+                _requestWindow.Count > 0 && !_isClosed && !_clientClosingToken.IsCancellationRequested;
+            return _isReceiveLoopRunning;
         }
     }
 
     /// <summary>Serves over one connection until its stream ends, mostly with a <see cref="MemberCallException"/>.</summary>
-    private async Task RunStreamAsync(MemberConnection connection)
+    private async Task OpenStreamAndReceiveRepliesAsync(MemberConnection connection)
     {
-        if (_sessionId == 0 && !await OpenSessionAsync(connection).ConfigureAwait(false))
+        if (_sessionId == 0 && !await TryOpenSessionAsync(connection).ConfigureAwait(false))
         {
             return;
         }
 
-        using var call = connection.Channel.OpenNextIdStream(_closingToken);
+        using var call = connection.Channel.OpenNextIdStream(_clientClosingToken);
         OnStreamOpened(connection, call.RequestStream);
         try
         {
@@ -134,33 +135,33 @@ internal sealed partial class SessionStream
     /// Opens the session; false when the member answers that it does not, and after a pause the loop comes again.
     /// </summary>
     /// <remarks>Such a connection is sound, and stays, so that nobody else's calls suffer.</remarks>
-    private async Task<bool> OpenSessionAsync(MemberConnection connection)
+    private async Task<bool> TryOpenSessionAsync(MemberConnection connection)
     {
         try
         {
             _sessionId = (
                 await connection
-                    .Channel.CallAsync(
+                    .Channel.CallUnaryAsync(
                         UnaryCallInvoker.OpenSessionRpc,
                         new OpenSessionRequest(),
                         _settings.StallTimeout,
-                        _closingToken
+                        _clientClosingToken
                     )
                     .ConfigureAwait(false)
             ).SessionId;
             _openSessionRetryCount = 0;
-            _connectionManager.ReportSuccess(connection);
+            _connectionManager.ReportCallSuccess(connection);
             return true;
         }
-        catch (MemberCallException failure) when (ProtocolMapper.ToRejection(failure) is { } rejection)
+        catch (MemberCallException failure) when (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
         {
-            _connectionManager.ReportSuccess(connection);
+            _connectionManager.ReportCallSuccess(connection);
             FailUnsentRequests(rejection);
         }
         catch (MemberCallException failure) when (failure.ReasonCode.Length > 0)
         {
-            _connectionManager.ReportUnavailable(connection);
-            await Task.Delay(ComputeRetryDelay(_openSessionRetryCount++), _settings.Clock, _closingToken)
+            _connectionManager.ReportUnavailableResponse(connection);
+            await Task.Delay(ComputeRetryDelay(_openSessionRetryCount++), _settings.Clock, _clientClosingToken)
                 .ConfigureAwait(false);
         }
 
@@ -190,8 +191,8 @@ internal sealed partial class SessionStream
 
             _scheduledRetryCount = 0;
             _dueRetries.Clear();
-            startSendLoop = !_isSending;
-            _isSending = true;
+            startSendLoop = !_isSendLoopRunning;
+            _isSendLoopRunning = true;
         }
 
         if (startSendLoop)
@@ -244,26 +245,26 @@ internal sealed partial class SessionStream
                 }
             }
 
-            _completionCountInLastFrame = _completions.Count;
+            _outcomeCountInLastReplyFrame = _undeliveredOutcomes.Count;
             keepStreamOpen = !_isSessionLost || HasRequestsInFlight();
         }
 
-        if (_completions.Count > 0)
+        if (_undeliveredOutcomes.Count > 0)
         {
-            _connectionManager.ReportSuccess(connection);
+            _connectionManager.ReportCallSuccess(connection);
         }
         else if (isUnavailable)
         {
-            _connectionManager.ReportUnavailable(connection);
+            _connectionManager.ReportUnavailableResponse(connection);
         }
 
-        DrainCompletions();
+        DeliverQueuedOutcomes();
         return keepStreamOpen;
     }
 
-    private void DrainCompletions()
+    private void DeliverQueuedOutcomes()
     {
-        while (_completions.TryDequeue(out var completion)) // Taken out before: a request that was told may be another caller's already.
+        while (_undeliveredOutcomes.TryDequeue(out var completion)) // Taken out before: a request that was told may be another caller's already.
         {
             CompleteRequest(completion.Request, completion.Ids, completion.Failure);
         }
@@ -287,53 +288,59 @@ internal sealed partial class SessionStream
         {
             case StatusCode.OK:
                 RemoveRequest(request);
-                _completions.Enqueue((request, ProtocolMapper.ToIdRange(item), null));
+                _undeliveredOutcomes.Enqueue((request, ProtocolMapper.ToIdRange(item), null));
                 break;
             case StatusCode.Unavailable:
                 request.UnresolvedAttemptCount--;
-                request.UnavailableReason = item.Detail;
+                request.LastUnavailableMessage = item.Detail;
                 ScheduleRetry(request);
                 break;
             case StatusCode.InvalidArgument when request.Payload is not null: // All else that a member could refuse so was checked here.
                 request.UnresolvedAttemptCount--;
-                request.UnavailableReason ??=
+                request.LastUnavailableMessage ??=
                     "A member runs a version that knows no topics. Update it, then they can be used.";
                 ScheduleRetry(request);
                 break;
-            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReason:
+            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReasonCode:
                 _isSessionLost = true;
                 request.UnresolvedAttemptCount--;
                 if (request.UnresolvedAttemptCount > 0)
                 {
-                    EnqueueFailure(request, CreateSessionEndedException(request));
+                    RemoveRequestAndQueueFailure(request, CreateSessionEndedException(request));
                 }
 
                 break;
-            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.ResponseDiscardedReason:
-                EnqueueFailure(
+            case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.ResponseDiscardedReasonCode:
+                RemoveRequestAndQueueFailure(
                     request,
                     new OrdoOutcomeUnknownException(
-                        $"The cluster no longer has the answer of the request: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
+                        $"The cluster no longer has the answer of the request: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
                     )
                 );
                 break;
             default:
-                HandleRejection(request, item);
+                FailOrRetryAfterErrorReply(request, item);
                 break;
         }
     }
 
     // A refusal that the cluster does not keep says only that this copy of the request was not done. While others may
     // be under way, it is asked again with the same number, as it is when nothing is known.
-    private void HandleRejection(PendingRequest request, NextItemReply item)
+    private void FailOrRetryAfterErrorReply(PendingRequest request, NextItemReply item)
     {
-        if (ProtocolMapper.ToRejection((StatusCode)item.Code, item.Reason, item.Detail) is not { } rejection)
+        if (
+            ProtocolMapper.ToRejectedExceptionOrNull((StatusCode)item.Code, item.Reason, item.Detail)
+            is not { } rejection
+        )
         {
             ScheduleRetry(request);
         }
-        else if (ProtocolMapper.IsStoredInSession(rejection.ErrorCode) || --request.UnresolvedAttemptCount <= 0)
+        else if (
+            ProtocolMapper.IsRejectionStoredInSession(rejection.ErrorCode)
+            || --request.UnresolvedAttemptCount <= 0
+        )
         {
-            EnqueueFailure(request, rejection);
+            RemoveRequestAndQueueFailure(request, rejection);
         }
         else
         {
@@ -341,11 +348,11 @@ internal sealed partial class SessionStream
         }
     }
 
-    private void EnqueueFailure(PendingRequest request, Exception failure)
+    private void RemoveRequestAndQueueFailure(PendingRequest request, Exception failure)
     {
         if (RemoveRequest(request))
         {
-            _completions.Enqueue((request, default, failure));
+            _undeliveredOutcomes.Enqueue((request, default, failure));
         }
     }
 
@@ -391,7 +398,7 @@ internal sealed partial class SessionStream
     /// <summary>
     /// Ends what waits when no member can be used any more; where only trust is missing, what was sent waits for it.
     /// </summary>
-    private void FailIfNoUsableMember()
+    private void FailRequestsIfNoUsableMember()
     {
         if (_connectionManager.ClusterMismatchError is not { } clusterMismatch)
         {
@@ -432,11 +439,11 @@ internal sealed partial class SessionStream
 
     private static OrdoOutcomeUnknownException CreateNoUsableMemberException(PendingRequest request) =>
         new(
-            $"No member of the cluster is left while the outcome of the request is not known: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
+            $"No member of the cluster is left while the outcome of the request is not known: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
         );
 
     private static OrdoOutcomeUnknownException CreateSessionEndedException(PendingRequest request) =>
         new(
-            $"The session of the request ended while its outcome was not known: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
+            $"The session of the request ended while its outcome was not known: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
         );
 }

@@ -23,7 +23,7 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Sends until nothing is left to send. There is one pump at a time: who sets <see cref="_isSending"/> starts it.
+    /// Sends until nothing is left to send. There is one pump at a time: who sets <see cref="_isSendLoopRunning"/> starts it.
     /// </summary>
     private async Task SendLoopAsync()
     {
@@ -35,7 +35,7 @@ internal sealed partial class SessionStream
                 try
                 {
                     await stream.WriteAsync(frame).ConfigureAwait(false);
-                    OrdoClientTelemetry.RecordRetries(_retryCountInFrame);
+                    OrdoClientTelemetry.RecordRetries(_resentRequestCountInFrame);
                 }
                 catch (Exception failure)
                     when (failure
@@ -46,7 +46,7 @@ internal sealed partial class SessionStream
                                 or HttpRequestException
                     )
                 {
-                    if (!ShouldContinueSending(stream))
+                    if (!ContinueSendingIfStreamReplaced(stream))
                     {
                         break;
                     }
@@ -67,12 +67,12 @@ internal sealed partial class SessionStream
     /// <summary>
     /// Whether the next stream is there already, over which everything is sent again; the reader sees why one ended.
     /// </summary>
-    private bool ShouldContinueSending(IClientStreamWriter<NextFrame> failedStream)
+    private bool ContinueSendingIfStreamReplaced(IClientStreamWriter<NextFrame> failedStream)
     {
         lock (_lock)
         {
-            _isSending = _requestStream is not null && _requestStream != failedStream;
-            return _isSending;
+            _isSendLoopRunning = _requestStream is not null && _requestStream != failedStream;
+            return _isSendLoopRunning;
         }
     }
 
@@ -85,13 +85,13 @@ internal sealed partial class SessionStream
         MemberConnection? connection;
         lock (_lock)
         {
-            _isSending = false;
+            _isSendLoopRunning = false;
             connection = _connection;
         }
 
         if (connection is not null)
         {
-            _connectionManager.ReportFailure(connection, "the client failed to send to it.");
+            _connectionManager.ReportFailureAndDisconnect(connection, "the client failed to send to it.");
         }
     }
 
@@ -102,11 +102,11 @@ internal sealed partial class SessionStream
         {
             if (_requestStream is null || _isSessionLost)
             {
-                _isSending = false;
+                _isSendLoopRunning = false;
                 return null;
             }
 
-            _retryCountInFrame = 0;
+            _resentRequestCountInFrame = 0;
             _frameBuilder.Reset(_sessionId, _requestWindow.LowestPendingRequestNumber);
             foreach (var request in _dueRetries)
             {
@@ -141,14 +141,14 @@ internal sealed partial class SessionStream
                 return (_frameBuilder.Frame, _requestStream);
             }
 
-            _isSending = false;
+            _isSendLoopRunning = false;
             return null;
         }
     }
 
     private void AddToFrame(PendingRequest request)
     {
-        _retryCountInFrame += request.WasSent ? 1 : 0;
+        _resentRequestCountInFrame += request.WasSent ? 1 : 0;
         request.WasSent = true;
         request.UnresolvedAttemptCount++;
         _frameBuilder.Add(request);

@@ -4,7 +4,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>One session and its stream: up to <see cref="RequestWindow.Size"/> callers at a time.</summary>
+/// <summary>One session and its stream: up to <see cref="RequestWindow.Capacity"/> callers at a time.</summary>
 /// <remarks>
 /// Callers put their requests into the window; one pump at a time sends what gathered while it sent the frame before,
 /// and a loop takes the answers. When the stream breaks, everything that waits is sent again over the next one with its
@@ -22,34 +22,34 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     private readonly RequestWindow _requestWindow = new();
     private readonly RequestFrameBuilder _frameBuilder = new();
     private readonly List<PendingRequest> _dueRetries = [];
-    private readonly CancellationToken _closingToken;
+    private readonly CancellationToken _clientClosingToken;
     private IClientStreamWriter<NextFrame>? _requestStream;
     private ulong _sessionId;
     private ulong _nextRequestNumberToSend = 1;
     private int _scheduledRetryCount;
-    private int _completionCountInLastFrame;
-    private int _retryCountInFrame;
+    private int _outcomeCountInLastReplyFrame;
+    private int _resentRequestCountInFrame;
     private long _lastReplyAt;
     private bool _isSessionLost;
-    private bool _isSending;
-    private bool _isRunning;
-    private bool _closed;
+    private bool _isSendLoopRunning;
+    private bool _isReceiveLoopRunning;
+    private bool _isClosed;
     private MemberConnection? _connection;
-    private Task _runTask = Task.CompletedTask;
+    private Task _receiveLoopTask = Task.CompletedTask;
 
     public SessionStream(MemberConnectionManager connections, ClientSettings settings, CancellationToken closingToken)
     {
         _connectionManager = connections;
         _settings = settings;
-        _closingToken = closingToken;
+        _clientClosingToken = closingToken;
     }
 
     /// <summary>The session, to end it; 0 when there is none.</summary>
     public ulong SessionId => _sessionId;
 
-    public Task RunTask => _runTask;
+    public Task ReceiveLoopTask => _receiveLoopTask;
 
-    public int PendingCount
+    public int PendingRequestCount
     {
         get
         {
@@ -60,7 +60,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         }
     }
 
-    public bool IsIdle => PendingCount == 0;
+    public bool IsIdle => PendingRequestCount == 0;
 
     /// <summary>Takes a request. False when the window is full, or the client is closed.</summary>
     public bool TryAddRequest(PendingRequest request)
@@ -69,26 +69,26 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         bool runInline;
         lock (_lock)
         {
-            if (_closed || !_requestWindow.HasCapacity)
+            if (_isClosed || !_requestWindow.HasCapacity)
             {
                 return false;
             }
 
             _requestWindow.Add(request);
-            runInline = _requestWindow.Count == 1 && _completionCountInLastFrame <= 1; // The first of many who were told together is alone for a moment only.
+            runInline = _requestWindow.Count == 1 && _outcomeCountInLastReplyFrame <= 1; // The first of many who were told together is alone for a moment only.
             if (_requestWindow.Count == 1)
             {
                 _lastReplyAt = _settings.Clock.GetTimestamp();
             }
 
-            if (!_isRunning)
+            if (!_isReceiveLoopRunning)
             {
-                _isRunning = true;
-                _runTask = DetachedExecutionContext.RunAsync(RunAsync);
+                _isReceiveLoopRunning = true;
+                _receiveLoopTask = DetachedExecutionContext.RunAsync(RunReceiveLoopAndHandleFaultAsync);
             }
 
-            startSendLoop = _requestStream is not null && !_isSending && !_isSessionLost;
-            _isSending |= startSendLoop;
+            startSendLoop = _requestStream is not null && !_isSendLoopRunning && !_isSessionLost;
+            _isSendLoopRunning |= startSendLoop;
         }
 
         if (startSendLoop)
@@ -120,17 +120,17 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             }
             else
             {
-                exception = request.Abandon();
+                exception = request.DetachCallerAndCreateException();
             }
         }
 
-        request.CancelWait(exception);
+        request.FailCallerTask(exception);
     }
 
     /// <summary>
     /// Ends requests whose time is over, sends again what is due, and leaves a member that does not answer.
     /// </summary>
-    public void Tick(long now)
+    public void ProcessTimeoutsAndRetries(long now)
     {
         List<(PendingRequest Request, Exception Failure)>? failed = null;
         MemberConnection? stalledConnection = null;
@@ -151,15 +151,15 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             {
                 stalledConnection =
                     _settings.Clock.GetElapsedTime(_lastReplyAt, now) > _settings.StallTimeout ? _connection : null;
-                startSendLoop = CollectDueRetries(now) && !_isSending && !_isSessionLost;
-                _isSending |= startSendLoop;
+                startSendLoop = CollectDueRetries(now) && !_isSendLoopRunning && !_isSessionLost;
+                _isSendLoopRunning |= startSendLoop;
             }
         }
 
         FailRequests(failed);
         if (stalledConnection is not null)
         {
-            _connectionManager.ReportFailure(stalledConnection, "it leaves requests without an answer.");
+            _connectionManager.ReportFailureAndDisconnect(stalledConnection, "it leaves requests without an answer.");
         }
 
         if (startSendLoop)
@@ -173,7 +173,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         List<(PendingRequest Request, Exception Failure)>? failed;
         lock (_lock)
         {
-            _closed = true;
+            _isClosed = true;
             failed = RemoveFailedRequestsLocked(static (_, request, _) => CreateClosedException(request), now: 0);
         }
 
@@ -210,7 +210,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         request.UnresolvedAttemptCount == 0
             ? new OrdoUnavailableException("The client was closed before the request had left.")
             : new OrdoOutcomeUnknownException(
-                $"The client was closed while the request was under way: {request.OutcomeUnknownText}."
+                $"The client was closed while the request was under way: {request.OutcomeUnknownPhrase}."
             );
 
     private static void FailRequests(List<(PendingRequest Request, Exception Failure)>? failed)
@@ -228,15 +228,15 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             return clusterMismatch;
         }
 
-        var timeoutPhrase = $"within {_settings.Timeout.TotalSeconds:0.###} s";
+        var timeoutPhrase = $"within {_settings.CallTimeout.TotalSeconds:0.###} s";
         return request.UnresolvedAttemptCount == 0
             ? new OrdoUnavailableException(
-                $"No member took the request {timeoutPhrase}: none of it was done. Last: {request.UnavailableReason ?? _connectionManager.LastFailureMessage}"
+                $"No member took the request {timeoutPhrase}: none of it was done. Last: {request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
             )
             : new OrdoOutcomeUnknownException(
                 request.IdempotencyKey is null
-                    ? $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownText}. Give requests a key to be able to ask again."
-                    : $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownText}. Ask again with the same key to learn it."
+                    ? $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
+                    : $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Ask again with the same key to learn it."
             );
     }
 

@@ -12,11 +12,11 @@ internal sealed class SessionStreamPool
 
     private readonly MemberConnectionManager _connectionManager;
     private readonly ClientSettings _settings;
-    private readonly CancellationToken _closingToken;
-    private readonly Lock _growLock = new();
-    private readonly ITimer _timer;
+    private readonly CancellationToken _clientClosingToken;
+    private readonly Lock _addStreamLock = new();
+    private readonly ITimer _tickTimer;
     private volatile SessionStream[] _streams = [];
-    private int _isTimerRunning;
+    private int _timerRunningFlag;
 
     public SessionStreamPool(
         MemberConnectionManager connections,
@@ -26,10 +26,10 @@ internal sealed class SessionStreamPool
     {
         _connectionManager = connections;
         _settings = settings;
-        _closingToken = closingToken;
-        _timer = DetachedExecutionContext.Run(() =>
+        _clientClosingToken = closingToken;
+        _tickTimer = DetachedExecutionContext.Run(() =>
             settings.Clock.CreateTimer(
-                static pool => ((SessionStreamPool)pool!).Tick(),
+                static pool => ((SessionStreamPool)pool!).OnTimerTick(),
                 this,
                 Timeout.InfiniteTimeSpan,
                 Timeout.InfiniteTimeSpan
@@ -37,9 +37,9 @@ internal sealed class SessionStreamPool
         );
     }
 
-    public int RunningStreamCount => _streams.Count(stream => !stream.RunTask.IsCompleted);
+    public int RunningStreamCount => _streams.Count(stream => !stream.ReceiveLoopTask.IsCompleted);
 
-    public int PendingRequestCount => _streams.Sum(stream => stream.PendingCount);
+    public int PendingRequestCount => _streams.Sum(stream => stream.PendingRequestCount);
 
     /// <summary>Puts a request into a lane with room, or ends it when there is none.</summary>
     public void SubmitRequest(PendingRequest request)
@@ -51,17 +51,17 @@ internal sealed class SessionStreamPool
         }
 
         request.RegisterCancellation(stream);
-        if (_isTimerRunning == 0 && Interlocked.Exchange(ref _isTimerRunning, 1) == 0)
+        if (_timerRunningFlag == 0 && Interlocked.Exchange(ref _timerRunningFlag, 1) == 0)
         {
-            _timer.Change(TickInterval, TickInterval);
+            _tickTimer.Change(TickInterval, TickInterval);
         }
     }
 
     /// <summary>Ends all requests; no lane takes another one.</summary>
     public IReadOnlyList<SessionStream> Close()
     {
-        _timer.Dispose();
-        lock (_growLock)
+        _tickTimer.Dispose();
+        lock (_addStreamLock)
         {
             foreach (var stream in _streams)
             {
@@ -72,10 +72,10 @@ internal sealed class SessionStreamPool
         }
     }
 
-    public async Task<IReadOnlyList<ulong>> CloseAsync()
+    public async Task<IReadOnlyList<ulong>> CloseAndGetSessionIdsAsync()
     {
         var streams = Close();
-        await Task.WhenAll(streams.Select(stream => stream.RunTask)).ConfigureAwait(false);
+        await Task.WhenAll(streams.Select(stream => stream.ReceiveLoopTask)).ConfigureAwait(false);
         return [.. streams.Select(stream => stream.SessionId)];
     }
 
@@ -91,9 +91,9 @@ internal sealed class SessionStreamPool
             }
         }
 
-        lock (_growLock)
+        lock (_addStreamLock)
         {
-            if (_closingToken.IsCancellationRequested)
+            if (_clientClosingToken.IsCancellationRequested)
             {
                 failure = new ObjectDisposedException(typeof(OrdoClient).FullName);
                 return null;
@@ -107,25 +107,25 @@ internal sealed class SessionStreamPool
             if (_streams.Length == MaxStreams)
             {
                 failure = new OrdoUnavailableException(
-                    $"{MaxStreams * RequestWindow.Size} requests of this client are under way. Wait for some of them first."
+                    $"{MaxStreams * RequestWindow.Capacity} requests of this client are under way. Wait for some of them first."
                 );
                 return null;
             }
 
-            var stream = new SessionStream(_connectionManager, _settings, _closingToken);
+            var stream = new SessionStream(_connectionManager, _settings, _clientClosingToken);
             stream.TryAddRequest(request);
             _streams = [.. _streams, stream];
             return stream;
         }
     }
 
-    private void Tick()
+    private void OnTimerTick()
     {
         var now = _settings.Clock.GetTimestamp();
         var idle = true;
         foreach (var stream in _streams)
         {
-            stream.Tick(now);
+            stream.ProcessTimeoutsAndRetries(now);
             idle &= stream.IsIdle;
         }
 
@@ -135,11 +135,11 @@ internal sealed class SessionStreamPool
         }
 
         // A request that comes between the look and this line starts the timer again, since it finds the mark gone.
-        _timer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Interlocked.Exchange(ref _isTimerRunning, 0);
-        if (_streams.Any(stream => !stream.IsIdle) && Interlocked.Exchange(ref _isTimerRunning, 1) == 0)
+        _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        Interlocked.Exchange(ref _timerRunningFlag, 0);
+        if (_streams.Any(stream => !stream.IsIdle) && Interlocked.Exchange(ref _timerRunningFlag, 1) == 0)
         {
-            _timer.Change(TickInterval, TickInterval);
+            _tickTimer.Change(TickInterval, TickInterval);
         }
     }
 }

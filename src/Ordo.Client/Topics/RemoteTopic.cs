@@ -9,7 +9,7 @@ namespace Ordo.Client;
 /// <summary>
 /// One topic of a cluster over gRPC. Messages travel with the client's requests for ids, in the same frames.
 /// </summary>
-internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist) : ITopic, IReplicaOwner
+internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist) : ITopic, IReplicaRegistryProvider
 {
     public string Name => name;
 
@@ -40,7 +40,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckMessages(messages);
+        ClientLimits.CheckMessageBatch(messages);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var publication = new Publication
         {
@@ -83,10 +83,10 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     public Task<TopicInfo> CreateAsync(
         TopicRetention? retention = null,
         CancellationToken cancellationToken = default
-    ) => CreateOrUpdateAsync(retention ?? new TopicRetention(), isUpdate: false, cancellationToken);
+    ) => CreateOrSetRetentionAsync(retention ?? new TopicRetention(), isUpdate: false, cancellationToken);
 
     public Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default) =>
-        CreateOrUpdateAsync(retention, isUpdate: true, cancellationToken);
+        CreateOrSetRetentionAsync(retention, isUpdate: true, cancellationToken);
 
     public async Task<TopicInfo?> GetAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
@@ -108,7 +108,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         try
         {
             await client
-                .SessionWriter.WriteAsync(
+                .WriteInvoker.InvokeWriteAsync(
                     static (member, request, options) => member.TopicsClient.RemoveAsync(request, options),
                     new RemoveRequest { Name = name },
                     static (request, session) => request.Session = session,
@@ -132,7 +132,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     {
         ClientLimits.CheckName(consumer, "consumer");
         ClientLimits.CheckOffset(cursor.Offset, min: 0);
-        return client.SessionWriter.WriteAsync(
+        return client.WriteInvoker.InvokeWriteAsync(
             static (member, request, options) => member.TopicsClient.SetConsumerOffsetAsync(request, options),
             new SetConsumerOffsetRequest
             {
@@ -150,7 +150,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
     public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
         ClientLimits.CheckOffset(offset, min: 1);
-        return client.SessionWriter.WriteAsync(
+        return client.WriteInvoker.InvokeWriteAsync(
             static (member, request, options) => member.TopicsClient.SkipAsync(request, options),
             new SkipRequest
             {
@@ -244,14 +244,14 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         SaveCheckpointRequest request,
         CancellationToken cancellationToken
     ) =>
-        client.SessionWriter.WriteAsync(
+        client.WriteInvoker.InvokeWriteAsync(
             static (member, request, options) => member.TopicsClient.SaveCheckpointAsync(request, options),
             request,
             static (request, session) => request.Session = session,
             cancellationToken
         );
 
-    private async Task<TopicInfo> CreateOrUpdateAsync(
+    private async Task<TopicInfo> CreateOrSetRetentionAsync(
         TopicRetention retention,
         bool isUpdate,
         CancellationToken cancellationToken
@@ -265,7 +265,7 @@ internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist
         };
         return ProtocolMapper.ToTopicInfo(
             await client
-                .SessionWriter.WriteAsync(
+                .WriteInvoker.InvokeWriteAsync(
                     static (member, request, options) => member.TopicsClient.SetAsync(request, options),
                     request,
                     static (request, session) => request.Session = session,

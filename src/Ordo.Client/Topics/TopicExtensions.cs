@@ -90,7 +90,10 @@ public static class TopicExtensions
             while (true)
             {
                 moveNext = messages.MoveNextAsync().AsTask();
-                if (processed != committed && await WaitForCommitDueAsync(moveNext, committedAt).ConfigureAwait(false))
+                if (
+                    processed != committed
+                    && await WaitForMessageOrCommitDueAsync(moveNext, committedAt).ConfigureAwait(false)
+                )
                 {
                     committedAt = Environment.TickCount64;
                     committed = await TryCommitCursorAsync(topic, consumer, processed).ConfigureAwait(false)
@@ -139,7 +142,7 @@ public static class TopicExtensions
     }
 
     /// <summary>Waits for the next message, but not longer than the place may stay unkept.</summary>
-    private static async Task<bool> WaitForCommitDueAsync(Task moveNext, long committedAt)
+    private static async Task<bool> WaitForMessageOrCommitDueAsync(Task moveNext, long committedAt)
     {
         var remaining = CursorCommitInterval - TimeSpan.FromMilliseconds(Environment.TickCount64 - committedAt);
         if (remaining > TimeSpan.Zero && !moveNext.IsCompleted)

@@ -12,11 +12,11 @@ namespace Ordo.Client;
 internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCursor from, bool waitForTopic)
     : IDisposable
 {
-    private const string OffsetOutOfRangeReason = "offset-out-of-range";
+    private const string OffsetOutOfRangeReasonCode = "offset-out-of-range";
 
-    private TopicCursor _cursor = from;
+    private TopicCursor _nextMessageCursor = from;
     private MemberConnection? _connection;
-    private AsyncServerStreamingCall<MessageFrame>? _call;
+    private AsyncServerStreamingCall<MessageFrame>? _subscribeCall;
 
     /// <summary>The next messages, as soon as there are some.</summary>
     public async Task<MessageFrame> ReadFrameAsync(CancellationToken cancellationToken)
@@ -24,27 +24,27 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (_call is null && !await TryOpenAsync(cancellationToken).ConfigureAwait(false))
+            if (_subscribeCall is null && !await TryConnectAndSubscribeAsync(cancellationToken).ConfigureAwait(false))
             {
                 continue;
             }
 
             try
             {
-                if (await _call!.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
+                if (await _subscribeCall!.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
                 {
-                    var frame = _call.ResponseStream.Current;
-                    _cursor = new TopicCursor(frame.Messages[^1].Offset + 1, frame.TopicId);
-                    client.ConnectionManager.ReportSuccess(_connection!);
+                    var frame = _subscribeCall.ResponseStream.Current;
+                    _nextMessageCursor = new TopicCursor(frame.Messages[^1].Offset + 1, frame.TopicId);
+                    client.ConnectionManager.ReportCallSuccess(_connection!);
                     return frame;
                 }
 
-                client.ConnectionManager.ReportFailure(_connection!, "it ended a stream of messages.");
+                client.ConnectionManager.ReportFailureAndDisconnect(_connection!, "it ended a stream of messages.");
             }
             catch (RpcException failure)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                HandleFailure(new MemberCallException(failure), failure.Trailers);
+                ThrowIfFatalOrReportFailure(new MemberCallException(failure), failure.Trailers);
             }
             catch (ObjectDisposedException)
             {
@@ -53,24 +53,24 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
 
             Dispose();
             await client
-                .UnaryInvoker.DelayBeforeRetryAsync(client.UnaryInvoker.DefaultDeadline, cancellationToken)
+                .UnaryInvoker.DelayBeforeRetryAsync(client.UnaryInvoker.DeadlineForNewCall, cancellationToken)
                 .ConfigureAwait(false);
         }
     }
 
     public void Dispose()
     {
-        _call?.Dispose();
-        _call = null;
+        _subscribeCall?.Dispose();
+        _subscribeCall = null;
     }
 
     /// <summary>Opens a stream. No outage ends the reading, once it has begun.</summary>
-    private async Task<bool> TryOpenAsync(CancellationToken cancellationToken)
+    private async Task<bool> TryConnectAndSubscribeAsync(CancellationToken cancellationToken)
     {
         try
         {
             _connection = await client
-                .UnaryInvoker.ConnectAsync(client.UnaryInvoker.DefaultDeadline, cancellationToken)
+                .UnaryInvoker.GetStreamingConnectionAsync(client.UnaryInvoker.DeadlineForNewCall, cancellationToken)
                 .ConfigureAwait(false);
         }
         catch (OrdoUnavailableException)
@@ -80,17 +80,17 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
 
         try
         {
-            _call = _connection?.Channel.TopicsClient.Subscribe(
+            _subscribeCall = _connection?.Channel.TopicsClient.Subscribe(
                 new SubscribeRequest
                 {
                     Topic = topic,
-                    Next = _cursor.Offset,
-                    TopicId = _cursor.TopicId,
+                    Next = _nextMessageCursor.Offset,
+                    TopicId = _nextMessageCursor.TopicId,
                     WaitForTopic = waitForTopic,
                 },
                 cancellationToken: cancellationToken
             );
-            return _call is not null;
+            return _subscribeCall is not null;
         }
         catch (ObjectDisposedException)
         {
@@ -98,9 +98,9 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
         }
     }
 
-    private void HandleFailure(MemberCallException failure, Metadata trailers)
+    private void ThrowIfFatalOrReportFailure(MemberCallException failure, Metadata trailers)
     {
-        if (failure.ReasonCode == OffsetOutOfRangeReason)
+        if (failure.ReasonCode == OffsetOutOfRangeReasonCode)
         {
             var nextOffset = long.Parse(trailers.GetValue("ordo-next") ?? "0", CultureInfo.InvariantCulture);
             var topicId = ulong.Parse(trailers.GetValue("ordo-topic") ?? "0", CultureInfo.InvariantCulture);
@@ -112,11 +112,11 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
             );
         }
 
-        if (ProtocolMapper.ToRejection(failure) is { } rejection)
+        if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
         {
             throw rejection;
         }
 
-        client.UnaryInvoker.RecordFailure(_connection!, failure, isCallerDeadline: false);
+        client.UnaryInvoker.ReportCallFailure(_connection!, failure, isCallerDeadline: false);
     }
 }

@@ -19,7 +19,7 @@ public sealed class ShutdownSignals : IDisposable
     private bool _isDisposed;
     private long _firstSignalAt;
     private readonly Action? _onFirstSignal;
-    private readonly PosixSignalRegistration[] _registrations;
+    private readonly PosixSignalRegistration[] _signalRegistrations;
 
     /// <param name="onFirstSignal">Runs with the first signal, before anybody can end because of the token.</param>
     /// <param name="ignoreTerminalSignals">
@@ -31,7 +31,7 @@ public sealed class ShutdownSignals : IDisposable
         Action<PosixSignalContext> onTerminalSignal = ignoreTerminalSignals
             ? signal => signal.Cancel = true
             : HandleSignal;
-        _registrations =
+        _signalRegistrations =
         [
             PosixSignalRegistration.Create(PosixSignal.SIGTERM, HandleSignal),
             PosixSignalRegistration.Create(PosixSignal.SIGINT, onTerminalSignal),
@@ -39,11 +39,11 @@ public sealed class ShutdownSignals : IDisposable
         ];
     }
 
-    public CancellationToken Token => _shutdownSource.Token;
+    public CancellationToken ShutdownToken => _shutdownSource.Token;
 
     public void Dispose()
     {
-        foreach (var registration in _registrations)
+        foreach (var registration in _signalRegistrations)
         {
             registration.Dispose();
         }

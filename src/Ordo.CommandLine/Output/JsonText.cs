@@ -9,15 +9,15 @@ namespace Ordo.CommandLine;
 public static class JsonText
 {
     /// <summary>They are no HTML: quotes and letters beyond ASCII stay as they are.</summary>
-    private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
+    private static readonly JsonSerializerOptions SerializerOptions = new(JsonSerializerDefaults.Web)
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
     /// <summary>A result as one line, its names in camelCase.</summary>
-    public static string Serialize<T>(T result) => JsonSerializer.Serialize(result, Options);
+    public static string Serialize<T>(T result) => JsonSerializer.Serialize(result, SerializerOptions);
 
-    public static string GetDisplayText(this JsonElement element, string property) =>
+    public static string GetPropertyDisplayText(this JsonElement element, string property) =>
         element.ValueKind == JsonValueKind.Object
         && element.TryGetProperty(property, out var value)
         && value.ValueKind != JsonValueKind.Null

@@ -14,7 +14,7 @@ public sealed class OutputClosedException() : IOException("Nobody reads the stan
 /// </remarks>
 public static class StandardOutput
 {
-    private const int BufferChars = 16 * 1024; // Some thousand ids.
+    private const int BufferSizeInChars = 16 * 1024; // Some thousand ids.
 
     /// <summary>Makes it what <see cref="Console.Out"/> writes to, each call at once.</summary>
     public static void InstallAsConsoleOut()
@@ -30,7 +30,7 @@ public static class StandardOutput
         OperatingSystem.IsWindows() ? Console.Out : CreateWriter(autoFlush: false);
 
     private static StreamWriter CreateWriter(bool autoFlush) =>
-        new(new StandardOutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferChars)
+        new(new StandardOutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferSizeInChars)
         {
             AutoFlush = autoFlush,
         };

@@ -9,7 +9,7 @@ public sealed class TextTable(params string[] columns)
 
     public void AddRow(params string[] row) => _rows.Add(row);
 
-    public void Write()
+    public void WriteToConsole()
     {
         if (Console.IsOutputRedirected)
         {

@@ -10,12 +10,13 @@ public sealed record ChildExit(int ExitCode, string? LastErrorLine)
     private const int SignalExitCodeBase = 128; // Exit codes above it stand for the signal that ended the process.
 
     /// <summary>The signal that ended it, if one did.</summary>
-    public int? Signal => ExitCode > SignalExitCodeBase ? ExitCode - SignalExitCodeBase : null;
+    public int? TerminatingSignalNumber => ExitCode > SignalExitCodeBase ? ExitCode - SignalExitCodeBase : null;
 
     /// <summary>Whether it has told the reason itself, in a line on standard error.</summary>
     public bool HasReportedError => ExitCode is CommandException.FailureExitCode or CommandException.UsageExitCode;
 
-    public override string ToString() => Signal is { } signal ? $"killed by signal {signal}" : $"exit code {ExitCode}";
+    public override string ToString() =>
+        TerminatingSignalNumber is { } signal ? $"killed by signal {signal}" : $"exit code {ExitCode}";
 }
 
 /// <summary>
@@ -28,7 +29,7 @@ public sealed class ChildProcess : IDisposable
 
     private readonly Process _process;
     private readonly Action<string>? _onOutput;
-    private readonly TaskCompletionSource<string> _firstOutputLine = new(
+    private readonly TaskCompletionSource<string> _firstOutputLineSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private volatile string? _lastErrorLine;
@@ -49,24 +50,24 @@ public sealed class ChildProcess : IDisposable
             process.BeginErrorReadLine();
         }
 
-        Id = process.Id;
+        ProcessId = process.Id;
         ExitTask = WaitForExitAsync();
     }
 
     /// <summary>What this program was started with.</summary>
     public IReadOnlyList<string> Arguments { get; }
 
-    public int Id { get; }
+    public int ProcessId { get; }
 
     /// <summary>Completes when it has ended and all was read that it printed.</summary>
     public Task<ChildExit> ExitTask { get; }
 
     /// <summary>The first line of its output, by which many a verb says that it is there.</summary>
-    /// <exception cref="ChildFailedException">It ended before.</exception>
-    public Task<string> FirstOutputLine => _firstOutputLine.Task;
+    /// <exception cref="ChildStartupFailedException">It ended before.</exception>
+    public Task<string> FirstOutputLineTask => _firstOutputLineSource.Task;
 
     /// <summary>What runs this program, before the words that it is given.</summary>
-    public static IReadOnlyList<string> LaunchCommand
+    public static IReadOnlyList<string> SelfLaunchCommand
     {
         get
         {
@@ -79,7 +80,7 @@ public sealed class ChildProcess : IDisposable
 
     /// <summary>Starts this program once more.</summary>
     /// <param name="arguments">
-    /// The verb and what follows it; the verb must take <see cref="ParentWatcher.CreateOption"/>.
+    /// The verb and what follows it; the verb must take <see cref="ParentWatcher.CreateExitOnStdinCloseOption"/>.
     /// </param>
     /// <param name="onOutput">Gets the lines of its output, one by one.</param>
     /// <param name="captureStandardError">Whether its standard error is not shown; the last line is kept.</param>
@@ -92,10 +93,10 @@ public sealed class ChildProcess : IDisposable
         Action<IDictionary<string, string?>>? configureEnvironment = null
     )
     {
-        var program = LaunchCommand;
+        var program = SelfLaunchCommand;
         var startInfo = new ProcessStartInfo(
             program[0],
-            [.. program.Skip(1), .. arguments, ParentWatcher.ChildCommandLineArgument]
+            [.. program.Skip(1), .. arguments, ParentWatcher.ExitOnStdinCloseArgument]
         )
         {
             UseShellExecute = false,
@@ -161,7 +162,7 @@ public sealed class ChildProcess : IDisposable
     {
         if (line is not null)
         {
-            _firstOutputLine.TrySetResult(line);
+            _firstOutputLineSource.TrySetResult(line);
             _onOutput?.Invoke(line);
         }
     }
@@ -170,14 +171,14 @@ public sealed class ChildProcess : IDisposable
     {
         await _process.WaitForExitAsync();
         var exit = new ChildExit(_process.ExitCode, _lastErrorLine);
-        _firstOutputLine.TrySetException(new ChildFailedException(exit, Arguments));
+        _firstOutputLineSource.TrySetException(new ChildStartupFailedException(exit, Arguments));
         return exit;
     }
 }
 
 /// <summary>A process ended before it was there.</summary>
-public sealed class ChildFailedException(ChildExit exit, IEnumerable<string> arguments)
+public sealed class ChildStartupFailedException(ChildExit exit, IEnumerable<string> arguments)
     : CommandException($"a process ended before it was there ({exit}): {ChildProcess.FormatOrdoCommandLine(arguments)}")
 {
-    public ChildExit Exit => exit;
+    public ChildExit ExitInfo => exit;
 }

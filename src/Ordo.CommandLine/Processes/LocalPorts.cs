@@ -16,7 +16,7 @@ public static class LocalPorts
 
     /// <summary>Returns the first port of a range of consecutive ports that are all free at the moment.</summary>
     /// <exception cref="ListenException">No such range was found.</exception>
-    public static int FindFreePortRange(int count = 1)
+    public static int FindFreePortRangeStart(int count = 1)
     {
         for (var attempt = 0; attempt < MaxFindPortAttempts; attempt++)
         {

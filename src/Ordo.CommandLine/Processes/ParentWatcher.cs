@@ -8,16 +8,16 @@ namespace Ordo.CommandLine;
 /// <remarks>A parent-death signal would depend on the thread that started the child.</remarks>
 public static class ParentWatcher
 {
-    private const string OptionName = "--exit-on-stdin-close";
+    private const string ExitOnStdinCloseOptionName = "--exit-on-stdin-close";
 
     /// <summary>What a parent adds to the words of a child.</summary>
-    public static string ChildCommandLineArgument => OptionName;
+    public static string ExitOnStdinCloseArgument => ExitOnStdinCloseOptionName;
 
     /// <summary>The option of a verb that may be a child; no help text shows it.</summary>
-    public static Option<bool> CreateOption() => new(OptionName) { Hidden = true };
+    public static Option<bool> CreateExitOnStdinCloseOption() => new(ExitOnStdinCloseOptionName) { Hidden = true };
 
     /// <summary>Cancelled when the standard input ends; never when that is not asked for.</summary>
-    public static CancellationToken Watch(bool isEnabled)
+    public static CancellationToken CreateStdinClosedToken(bool isEnabled)
     {
         if (!isEnabled)
         {

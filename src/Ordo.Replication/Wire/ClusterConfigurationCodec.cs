@@ -11,7 +11,7 @@ public static class ClusterConfigurationCodec
     private const byte VotersOnlyFormatTag = 1; // or one of voters as the cluster was formed,
     private const byte FullFormatTag = 2; // or one with everything that may be said of a seat, which programs of before the third feature level do not know.
 
-    public static void Write(ByteWriter writer, DirectoryIdentity identity)
+    public static void WriteDirectoryIdentity(ByteWriter writer, DirectoryIdentity identity)
     {
         writer.WriteByte((byte)identity.Member.Value);
         WriteGuid(writer, identity.DirectoryId);
@@ -83,7 +83,7 @@ public static class ClusterConfigurationCodec
 
     private static IncarnationRecord[] ReadIncarnations(ref ByteReader reader)
     {
-        var incarnations = new IncarnationRecord[reader.ReadBoundedInt32(reader.Remaining)];
+        var incarnations = new IncarnationRecord[reader.ReadBoundedVarInt32(reader.RemainingBytes)];
         for (var index = 0; index < incarnations.Length && !reader.HasFailed; index++)
         {
             incarnations[index] = IncarnationRecord.Read(ref reader);
@@ -98,7 +98,7 @@ public static class ClusterConfigurationCodec
     internal static void Write(ByteWriter writer, ClusterConfiguration? configuration)
     {
         var isPlain =
-            configuration is not { IsSecure: true }
+            configuration is not { RequiresPeerTls: true }
             && (configuration?.Members ?? []).All(entry =>
                 entry == new MemberEntry(entry.Id.WithoutGeneration, entry.DirectoryId)
             );
@@ -131,7 +131,7 @@ public static class ClusterConfigurationCodec
         if (!isPlain || configuration.Version > 0)
         {
             writer.WriteVarInt64(configuration.Version);
-            writer.WriteBool(configuration.IsSecure);
+            writer.WriteBool(configuration.RequiresPeerTls);
         }
     }
 
@@ -149,7 +149,7 @@ public static class ClusterConfigurationCodec
         }
 
         var clusterId = ReadGuid(ref reader);
-        var count = reader.ReadBoundedInt32(MemberId.MaxValue);
+        var count = reader.ReadBoundedVarInt32(MemberId.MaxValue);
         var members = new List<MemberEntry>(count);
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {
@@ -158,7 +158,7 @@ public static class ClusterConfigurationCodec
                 format == VotersOnlyFormatTag
                     ? new MemberEntry(new MemberId(number), directoryId)
                     : new MemberEntry(
-                        new MemberId(number, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration)),
+                        new MemberId(number, reader.ReadBoundedVarInt32(IncarnationRecord.MaxGeneration)),
                         directoryId,
                         reader.ReadBool(),
                         reader.ReadBool(),

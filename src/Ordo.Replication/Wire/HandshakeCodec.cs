@@ -11,9 +11,9 @@ namespace Ordo.Replication.Wire;
 public static class HandshakeCodec
 {
     /// <summary>The version of the peer protocol. Members with different versions do not connect.</summary>
-    public const byte ProtocolVersion = 9;
+    public const byte PeerProtocolVersion = 9;
 
-    public const int MaxBytes = 16 * 1024;
+    public const int MaxHandshakeBytes = 16 * 1024;
     private const byte HandshakeFrameKind = 1;
     private const byte RejectionFrameKind = 2;
 
@@ -25,16 +25,16 @@ public static class HandshakeCodec
         writer.WriteByte((byte)handshake.From.Value);
         writer.WriteByte((byte)handshake.To.Value);
         ClusterConfigurationCodec.WriteGuid(writer, handshake.DirectoryId);
-        ClusterConfigurationCodec.Write(writer, handshake.Configuration);
-        writer.WriteBool(handshake.LastSeenIncarnation.HasValue);
-        handshake.LastSeenIncarnation?.Write(writer);
-        writer.WriteBool(handshake.IsRolledBack);
+        ClusterConfigurationCodec.Write(writer, handshake.SenderConfiguration);
+        writer.WriteBool(handshake.LastSeenReceiverIncarnation.HasValue);
+        handshake.LastSeenReceiverIncarnation?.Write(writer);
+        writer.WriteBool(handshake.IsSenderRolledBack);
         writer.WriteByte((byte)handshake.MaxFeatureLevel);
         writer.WriteVarUInt64((ulong)handshake.From.Generation);
         writer.WriteString(handshake.PeerAddress);
         writer.WriteString(handshake.ApiAddress);
-        writer.WriteBool(handshake.IsSecure);
-        writer.WriteBool(handshake.IsCorrupt);
+        writer.WriteBool(handshake.SenderSupportsTls);
+        writer.WriteBool(handshake.IsSenderDirectoryCorrupt);
         writer.WriteString(handshake.ServerVersion);
         ClusterConfigurationCodec.WriteClusterOrigin(writer, handshake.ClusterOrigin);
         ClusterConfigurationCodec.WriteGuid(writer, handshake.DiscoveredClusterId);
@@ -43,14 +43,14 @@ public static class HandshakeCodec
         writer.WriteBool(handshake.IsLogEmpty);
         ClusterConfigurationCodec.WriteGuid(writer, handshake.ClusterNameHash);
         writer.WriteBool(handshake.MayBootstrap);
-        FrameCodec.EndFrame(writer, start);
+        PeerFrameCodec.EndFrame(writer, start);
     }
 
     public static void WriteRejection(ByteWriter writer, string reason)
     {
         var start = BeginFrame(writer, RejectionFrameKind);
         writer.WriteString(reason);
-        FrameCodec.EndFrame(writer, start);
+        PeerFrameCodec.EndFrame(writer, start);
     }
 
     /// <summary>Reads the first frame. Exactly one of the two results is given.</summary>
@@ -63,11 +63,11 @@ public static class HandshakeCodec
         }
 
         var version = reader.ReadByte();
-        if (version != ProtocolVersion)
+        if (version != PeerProtocolVersion)
         {
             return (
                 null,
-                $"The peer speaks version {version} of the peer protocol, this member version {ProtocolVersion}. Run the same version of Ordo on both."
+                $"The peer speaks version {version} of the peer protocol, this member version {PeerProtocolVersion}. Run the same version of Ordo on both."
             );
         }
 
@@ -89,11 +89,11 @@ public static class HandshakeCodec
         );
         handshake = handshake with
         {
-            From = new MemberId(handshake.From.Value, reader.ReadBoundedInt32(IncarnationRecord.MaxGeneration)),
+            From = new MemberId(handshake.From.Value, reader.ReadBoundedVarInt32(IncarnationRecord.MaxGeneration)),
             PeerAddress = reader.ReadString(),
             ApiAddress = reader.ReadString(),
-            IsSecure = reader.ReadBool(),
-            IsCorrupt = reader.ReadBool(),
+            SenderSupportsTls = reader.ReadBool(),
+            IsSenderDirectoryCorrupt = reader.ReadBool(),
             ServerVersion = reader.ReadString(),
             ClusterOrigin = ClusterConfigurationCodec.ReadClusterOrigin(ref reader),
             DiscoveredClusterId = ClusterConfigurationCodec.ReadGuid(ref reader),
@@ -111,9 +111,9 @@ public static class HandshakeCodec
 
     private static int BeginFrame(ByteWriter writer, byte kind)
     {
-        var start = FrameCodec.BeginFrame(writer);
+        var start = PeerFrameCodec.BeginFrame(writer);
         writer.WriteBytes(Magic);
-        writer.WriteByte(ProtocolVersion);
+        writer.WriteByte(PeerProtocolVersion);
         writer.WriteByte(kind);
         return start;
     }

@@ -23,7 +23,7 @@ internal sealed class AuthenticationMiddleware(
 {
     private const string GrpcContentType = "application/grpc";
 
-    private readonly IReadOnlyList<AccessUser> _configuredUsers =
+    private readonly IReadOnlyList<AccessUser> _usersBeforeFirstAdminCreated =
         firstAdminToken.Length == 0 ? [] : [CreateFirstAdmin(firstAdminToken)];
 
     /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
@@ -36,7 +36,8 @@ internal sealed class AuthenticationMiddleware(
     /// Until the first admin is created, the configured token is accepted, so that an operator can see the status
     /// of a cluster that has no quorum yet. It has no valid principal and cannot send commands.
     /// </remarks>
-    public IReadOnlyList<AccessUser> Users => host.Users is { Count: > 0 } users ? users : _configuredUsers;
+    public IReadOnlyList<AccessUser> Users =>
+        host.Users is { Count: > 0 } users ? users : _usersBeforeFirstAdminCreated;
 
     public static AccessUser CreateFirstAdmin(string token) =>
         new("admin", HashToken(token), [new AccessRule(Permission.Admin, "")]);
@@ -72,7 +73,10 @@ internal sealed class AuthenticationMiddleware(
             {
                 var caller = new Caller(this, context);
                 context.Features.Set(caller);
-                if (context.GetEndpoint() is not null && await AuthorizeAsync(context, caller) is { } problem)
+                if (
+                    context.GetEndpoint() is not null
+                    && await AuthenticateAndAuthorizeAsync(context, caller) is { } problem
+                )
                 {
                     WriteDenial(context.Response, IsGrpc(context.Request), problem);
                     return;
@@ -84,7 +88,7 @@ internal sealed class AuthenticationMiddleware(
 
     /// <summary>Waits until this member has applied everything that was acknowledged before the call.</summary>
     /// <returns>Null on success, or the error if no quorum confirmed it in time.</returns>
-    public async Task<HttpProblem?> CatchUpAsync(TimeSpan timeout)
+    public async Task<HttpProblem?> WaitForReadBarrierAsync(TimeSpan timeout)
     {
         var outcome = await host.ReadAsync(_ => true, local: false, timeout);
         if (outcome.Failure is { } failure)
@@ -110,7 +114,7 @@ internal sealed class AuthenticationMiddleware(
     }
 
     /// <summary>Returns null if the request may proceed, or the reason why it may not.</summary>
-    private async ValueTask<HttpProblem?> AuthorizeAsync(HttpContext context, Caller caller)
+    private async ValueTask<HttpProblem?> AuthenticateAndAuthorizeAsync(HttpContext context, Caller caller)
     {
         var requirement = PermissionRequirement.FromHttpContext(context);
         if (requirement.AllowsUnauthenticated)
@@ -118,14 +122,14 @@ internal sealed class AuthenticationMiddleware(
             return null;
         }
 
-        if (await WaitForUsersAsync(context.Request, requirement) is { } unavailable)
+        if (await WaitUntilUsersAreKnownAsync(context.Request, requirement) is { } unavailable)
         {
             return unavailable;
         }
 
         var name = requirement.GetResourceName(context.Request);
         var hasFailed = caller.HasCredentials && Users.Count > 0 && caller.User is null;
-        if (hasFailed && !throttle.TryCountFailure(context.Connection.RemoteIpAddress))
+        if (hasFailed && !throttle.TryCountFailureWithinLimit(context.Connection.RemoteIpAddress))
         {
             await Task.Delay(AuthenticationThrottle.ThrottleDelay);
             return caller.User is null
@@ -133,13 +137,16 @@ internal sealed class AuthenticationMiddleware(
                 : caller.CheckPermission(requirement.Permission, name);
         }
 
-        return await caller.CheckPermissionWithCatchUpAsync(requirement.Permission, name);
+        return await caller.CheckPermissionCatchingUpIfDeniedAsync(requirement.Permission, name);
     }
 
     /// <summary>Waits until a member that has just started knows the users. Returns the error if it cannot.</summary>
-    private async ValueTask<HttpProblem?> WaitForUsersAsync(HttpRequest request, PermissionRequirement requirement)
+    private async ValueTask<HttpProblem?> WaitUntilUsersAreKnownAsync(
+        HttpRequest request,
+        PermissionRequirement requirement
+    )
     {
-        if (!await CompletesBeforeDeadlineAsync(host.UsersRecovered))
+        if (!await CompletesBeforeDeadlineAsync(host.UsersRecoveredTask))
         {
             return HttpProblem.Unavailable(
                 "unavailable",
@@ -147,7 +154,7 @@ internal sealed class AuthenticationMiddleware(
             );
         }
 
-        if (host.FirstAdminCreated.IsCompleted && (_hasCaughtUp || !host.MayHaveUsers))
+        if (host.FirstAdminCreatedTask.IsCompleted && (_hasCaughtUp || !host.MayHaveUsers))
         {
             return null;
         }
@@ -155,16 +162,16 @@ internal sealed class AuthenticationMiddleware(
         if (IsLocalRead(request, requirement))
         {
             // An operator needs the status most when there is no quorum, so the recovered users have to do then.
-            await CatchUpAsync(host.ElectionTimeoutMax);
+            await WaitForReadBarrierAsync(host.ElectionTimeoutMax);
             return null;
         }
 
-        if (await CatchUpAsync(deadline) is { } unavailable)
+        if (await WaitForReadBarrierAsync(deadline) is { } unavailable)
         {
             return unavailable;
         }
 
-        return await CompletesBeforeDeadlineAsync(host.FirstAdminCreated)
+        return await CompletesBeforeDeadlineAsync(host.FirstAdminCreatedTask)
             ? null
             : HttpProblem.Unavailable("unavailable", ReadinessCheck.NoFirstAdminMessage);
     }

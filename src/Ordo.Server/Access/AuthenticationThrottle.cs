@@ -12,7 +12,7 @@ namespace Ordo.Server.Access;
 /// </remarks>
 internal sealed class AuthenticationThrottle : IDisposable
 {
-    public const int BurstLimit = 50;
+    public const int MaxFailureBurstPerAddress = 50;
 
     /// <summary>How long the response to a failure beyond the limit is delayed.</summary>
     public static readonly TimeSpan ThrottleDelay = TimeSpan.FromSeconds(1);
@@ -20,7 +20,7 @@ internal sealed class AuthenticationThrottle : IDisposable
     private readonly PartitionedRateLimiter<IPAddress> _limiter = PartitionedRateLimiter.Create<IPAddress, IPAddress>(
         address => RateLimitPartition.GetTokenBucketLimiter(address, _ => new TokenBucketRateLimiterOptions
             {
-                TokenLimit = BurstLimit,
+                TokenLimit = MaxFailureBurstPerAddress,
                 TokensPerPeriod = 2,
                 ReplenishmentPeriod = TimeSpan.FromSeconds(1),
             })
@@ -34,7 +34,7 @@ internal sealed class AuthenticationThrottle : IDisposable
         );
 
     /// <summary>Counts a failure. Returns false if the address has exceeded its limit.</summary>
-    public bool TryCountFailure(IPAddress? address)
+    public bool TryCountFailureWithinLimit(IPAddress? address)
     {
         using var lease = _limiter.AttemptAcquire(address ?? IPAddress.None);
         return lease.IsAcquired;

@@ -19,8 +19,8 @@ internal static class BrowserPolicyMiddleware
         var policy = new BrowserPolicy(
             GetAllowedHosts(options),
             BrowserPolicy.SplitListSetting(options.AllowedOrigins),
-            $"the setting {Settings.AllowedHosts.Key}",
-            $"the setting {Settings.AllowedOrigins.Key}"
+            $"the setting {SettingDefinitions.AllowedHosts.Key}",
+            $"the setting {SettingDefinitions.AllowedOrigins.Key}"
         );
         app.Use(next =>
             context =>
@@ -39,7 +39,7 @@ internal static class BrowserPolicyMiddleware
         policy.UseCors(app);
     }
 
-    private static BrowserRejection? ValidateRequest(BrowserPolicy policy, HttpContext context)
+    private static BrowserRequestRejection? ValidateRequest(BrowserPolicy policy, HttpContext context)
     {
         if (policy.CheckHost(context.Request) is { } unknownHost)
         {
@@ -49,14 +49,14 @@ internal static class BrowserPolicyMiddleware
         // The files of the pages contain no data, and other sites may link to them.
         return
             policy.CheckOrigin(context.Request, ChangesConsumerOffset) is { } crossOrigin
-            && !StatusPage.IsPageFile(context)
+            && !StatusPage.IsStaticAssetRequest(context)
             ? crossOrigin
             : null;
     }
 
     /// <summary>Reading a topic as a consumer is the only GET request with a side effect.</summary>
     private static bool ChangesConsumerOffset(HttpRequest request) =>
-        request.Query.ContainsKey(MessageQuery.ConsumerParameter);
+        request.Query.ContainsKey(MessageQuery.ConsumerQueryParameterName);
 
     /// <summary>With TLS, DNS rebinding fails because the browser checks the name against the certificate.</summary>
     private static IEnumerable<string> GetAllowedHosts(OrdoMemberOptions options)

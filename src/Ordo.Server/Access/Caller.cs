@@ -12,7 +12,7 @@ namespace Ordo.Server.Access;
 /// <remarks>
 /// Every check uses the users that the member has applied at that moment, so a revocation also affects requests that
 /// are in progress. Those users can be outdated. Commands therefore carry a <see cref="Principal"/>, which is
-/// authorized when they are applied. Other operations use <see cref="ReadStateAndAuthorizeAsync"/> or <see cref="AuthorizeAsync"/>.
+/// authorized when they are applied. Other operations use <see cref="ReadStateAndAuthorizeAsync"/> or <see cref="CatchUpAndCheckPermissionAsync"/>.
 /// </remarks>
 internal sealed class Caller
 {
@@ -21,14 +21,14 @@ internal sealed class Caller
 
     private readonly AuthenticationMiddleware _authenticationMiddleware;
     private readonly byte[]? _tokenDigest;
-    private readonly X509Certificate2? _certificate;
-    private IReadOnlyList<AccessUser> _cachedUserList = [];
+    private readonly X509Certificate2? _clientCertificate;
+    private IReadOnlyList<AccessUser> _userListOfLastLookup = [];
     private AccessUser? _cachedUser;
 
     public Caller(AuthenticationMiddleware authentication, HttpContext context)
     {
         _authenticationMiddleware = authentication;
-        _certificate = context.Connection.ClientCertificate;
+        _clientCertificate = context.Connection.ClientCertificate;
         var authorization = context.Request.Headers.Authorization.ToString();
         if (authorization.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase))
         {
@@ -43,7 +43,7 @@ internal sealed class Caller
             "Authentication required. Send a valid bearer token or client certificate. For the CLI, set ORDO_TOKEN."
         );
 
-    public bool HasCredentials => _tokenDigest is not null || _certificate is not null;
+    public bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
 
     /// <summary>The user that the credentials identify now, or null.</summary>
     public AccessUser? User => FindUser(_authenticationMiddleware.Users);
@@ -96,7 +96,7 @@ internal sealed class Caller
     /// Works like <see cref="CheckPermission"/>, but lets this member catch up before it denies the permission, because the
     /// permission may have been granted through another member a moment ago.
     /// </summary>
-    public async ValueTask<HttpProblem?> CheckPermissionWithCatchUpAsync(Permission permission, string name)
+    public async ValueTask<HttpProblem?> CheckPermissionCatchingUpIfDeniedAsync(Permission permission, string name)
     {
         var denial = CheckPermission(permission, name);
         if (denial is null || !HasCredentials)
@@ -104,14 +104,19 @@ internal sealed class Caller
             return denial;
         }
 
-        await _authenticationMiddleware.CatchUpAsync(_authenticationMiddleware.MemberHost.ElectionTimeoutMax);
+        await _authenticationMiddleware.WaitForReadBarrierAsync(
+            _authenticationMiddleware.MemberHost.ElectionTimeoutMax
+        );
         return CheckPermission(permission, name);
     }
 
     /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
     /// <returns>Null if the permission is met.</returns>
-    public async Task<HttpProblem?> AuthorizeAsync(Permission permission, string name, TimeSpan deadline) =>
-        await _authenticationMiddleware.CatchUpAsync(deadline) ?? CheckPermission(permission, name);
+    public async Task<HttpProblem?> CatchUpAndCheckPermissionAsync(
+        Permission permission,
+        string name,
+        TimeSpan deadline
+    ) => await _authenticationMiddleware.WaitForReadBarrierAsync(deadline) ?? CheckPermission(permission, name);
 
     /// <summary>Reads the state, and then checks the permission against users that are at least as new.</summary>
     /// <param name="local">
@@ -137,12 +142,12 @@ internal sealed class Caller
 
     private AccessUser? FindUser(IReadOnlyList<AccessUser> users)
     {
-        if (!ReferenceEquals(users, _cachedUserList))
+        if (!ReferenceEquals(users, _userListOfLastLookup))
         {
             _cachedUser = _tokenDigest is { } digest
                 ? users.FirstOrDefault(user => CryptographicOperations.FixedTimeEquals(user.TokenHash.Span, digest))
                 : FindUserByCertificate(users);
-            _cachedUserList = users;
+            _userListOfLastLookup = users;
         }
 
         return _cachedUser;
@@ -180,14 +185,14 @@ internal sealed class Caller
             return user;
         }
 
-        var validFromMs = new DateTimeOffset(_certificate!.NotBefore).ToUnixTimeMilliseconds();
+        var validFromMs = new DateTimeOffset(_clientCertificate!.NotBefore).ToUnixTimeMilliseconds();
         return validFromMs > user.CertificatesValidAfterMs ? user : null;
     }
 
     /// <summary>Finds the user whose name is the only common name in the subject of the certificate.</summary>
     private AccessUser? FindUserByCommonName(IReadOnlyList<AccessUser> users)
     {
-        var names = _certificate
+        var names = _clientCertificate
             ?.SubjectName.EnumerateRelativeDistinguishedNames()
             .Where(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonNameOid)
             .Select(part => part.GetSingleElementValue())

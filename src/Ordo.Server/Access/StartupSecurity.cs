@@ -12,13 +12,18 @@ namespace Ordo.Server.Access;
 internal static partial class StartupSecurity
 {
     private static readonly TimeSpan FirstAdminProposalTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan FirstAdminRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// Warns of a member that strangers can use; a new cluster does not begin like that, unless it is told to.
     /// </summary>
     /// <exception cref="ServerStartException">It would be a new cluster.</exception>
-    public static void CheckNetworkExposure(MemberHost host, OrdoMemberOptions options, IPAddress address, ILogger log)
+    public static void RejectOrWarnIfInsecurelyExposed(
+        MemberHost host,
+        OrdoMemberOptions options,
+        IPAddress address,
+        ILogger log
+    )
     {
         var isBootstrapping = host.IsNewDirectory && options.Bootstrap;
         if (
@@ -31,10 +36,10 @@ internal static partial class StartupSecurity
 
         var warning =
             $"Member {options.MemberId} listens at {address}, where whoever reaches its ports can change everything, read what is sent, or pose as a member.";
-        if (isBootstrapping && !options.AllowsInsecure && options.SettingPrefix == "--") // A program asks for a new cluster each time, and is warned only.
+        if (isBootstrapping && !options.AllowsInsecureBootstrap && options.SettingNamePrefixInMessages == "--") // A program asks for a new cluster each time, and is warned only.
         {
             throw new ServerStartException(
-                $"{warning} Set {Settings.TlsCertificateFile.Key}, {Settings.TlsKeyFile.Key}, {Settings.TlsCaFile.Key} and {Settings.FirstAdminToken.Key} for a new cluster (docs/SECURITY.md), or start it with --insecure."
+                $"{warning} Set {SettingDefinitions.TlsCertificateFile.Key}, {SettingDefinitions.TlsKeyFile.Key}, {SettingDefinitions.TlsCaFile.Key} and {SettingDefinitions.FirstAdminToken.Key} for a new cluster (docs/SECURITY.md), or start it with --insecure."
             );
         }
 
@@ -48,15 +53,15 @@ internal static partial class StartupSecurity
     {
         var admin = AuthenticationMiddleware.CreateFirstAdmin(token);
         var command = new SetAccessCommand(admin.Name, admin.TokenHash, admin.Rules, OnlyIfNoUsers: true);
-        await Task.WhenAny(host.Started, host.Stopped);
+        await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         while (
-            !host.FirstAdminCreated.IsCompleted
-            && !host.Stopped.IsCompleted
+            !host.FirstAdminCreatedTask.IsCompleted
+            && !host.StopReasonTask.IsCompleted
             && (await host.SubmitAsync(Principal.System, command, session: null, FirstAdminProposalTimeout)).Failure
                 is not null
         )
         {
-            await Task.WhenAny(host.Stopped, Task.Delay(RetryDelay));
+            await Task.WhenAny(host.StopReasonTask, Task.Delay(FirstAdminRetryDelay));
         }
     }
 

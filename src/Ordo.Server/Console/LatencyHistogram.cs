@@ -32,11 +32,11 @@ internal sealed class LatencyHistogram
         }
 
         var total = counts.Sum(count => (long)count);
-        return total == 0 ? null : (GetLatencyAtRank(counts, total * 0.5), GetLatencyAtRank(counts, total * 0.99));
+        return total == 0 ? null : (GetLatencyMsAtRank(counts, total * 0.5), GetLatencyMsAtRank(counts, total * 0.99));
     }
 
     /// <summary>The upper end of the bucket in which the count reaches a rank, in milliseconds.</summary>
-    private static double GetLatencyAtRank(int[] counts, double rank)
+    private static double GetLatencyMsAtRank(int[] counts, double rank)
     {
         var bucket = 0;
         for (var sum = (double)counts[0]; sum < rank; sum += counts[bucket])

@@ -18,44 +18,47 @@ internal sealed class MetricsHistory : IDisposable
     private static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(10);
 
     private readonly TimeProvider _time;
-    private readonly MeterListener _listener = new();
-    private readonly ITimer _timer;
+    private readonly MeterListener _meterListener = new();
+    private readonly ITimer _sampleTimer;
     private readonly LatencyHistogram _latencies = new();
     private readonly Lock _lock = new();
     private readonly Queue<MetricsSample> _samples = new(MaxSamples);
-    private readonly Dictionary<string, long> _currentValues = new()
+    private readonly Dictionary<string, long> _latestValueByMetricName = new()
     {
         [IdsMetricName] = 0,
         [MessagesMetricName] = 0,
-        [LeaderMetricName] = 0,
+        [LeaderIdMetricName] = 0,
     };
     private (long Timestamp, long Ids, long Messages) _previousCounters;
 
     private const string IdsMetricName = "ordo.ids";
     private const string MessagesMetricName = "ordo.messages";
-    private const string LeaderMetricName = "ordo.leader";
-    private const string DurationMetricName = "ordo.request.duration";
+    private const string LeaderIdMetricName = "ordo.leader";
+    private const string RequestDurationMetricName = "ordo.request.duration";
 
     public MetricsHistory(Meter meter, TimeProvider time)
     {
         _time = time;
-        _listener.InstrumentPublished = (instrument, listener) =>
+        _meterListener.InstrumentPublished = (instrument, listener) =>
         {
             if (
                 instrument.Meter == meter
-                && (_currentValues.ContainsKey(instrument.Name) || instrument.Name == DurationMetricName)
+                && (
+                    _latestValueByMetricName.ContainsKey(instrument.Name)
+                    || instrument.Name == RequestDurationMetricName
+                )
             )
             {
                 listener.EnableMeasurementEvents(instrument);
             }
         };
-        _listener.SetMeasurementEventCallback<double>((_, seconds, _, _) => _latencies.Add(seconds));
-        _listener.SetMeasurementEventCallback<long>(
-            (instrument, value, _, _) => _currentValues[instrument.Name] = value
+        _meterListener.SetMeasurementEventCallback<double>((_, seconds, _, _) => _latencies.Add(seconds));
+        _meterListener.SetMeasurementEventCallback<long>(
+            (instrument, value, _, _) => _latestValueByMetricName[instrument.Name] = value
         );
-        _listener.Start();
+        _meterListener.Start();
         _previousCounters.Timestamp = time.GetTimestamp();
-        _timer = time.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
+        _sampleTimer = time.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
     }
 
     /// <summary>
@@ -72,24 +75,24 @@ internal sealed class MetricsHistory : IDisposable
 
     /// <summary>The page reads it, and nobody else: it may change with the page.</summary>
     public void MapEndpoint(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/status.json", HandleAsync).RequirePermission(Permission.None);
+        routes.MapGet("/status.json", WriteHistoryResponseAsync).RequirePermission(Permission.None);
 
     public void Dispose()
     {
-        _timer.Dispose();
-        _listener.Dispose();
+        _sampleTimer.Dispose();
+        _meterListener.Dispose();
     }
 
     private void RecordSample()
     {
         lock (_lock)
         {
-            (_currentValues[IdsMetricName], _currentValues[MessagesMetricName], _currentValues[LeaderMetricName]) = (
-                _previousCounters.Ids,
-                _previousCounters.Messages,
-                0
-            ); // A member that takes no part tells none of them.
-            _listener.RecordObservableInstruments();
+            (
+                _latestValueByMetricName[IdsMetricName],
+                _latestValueByMetricName[MessagesMetricName],
+                _latestValueByMetricName[LeaderIdMetricName]
+            ) = (_previousCounters.Ids, _previousCounters.Messages, 0); // A member that takes no part tells none of them.
+            _meterListener.RecordObservableInstruments();
             var (timestamp, seconds) = (
                 _time.GetTimestamp(),
                 _time.GetElapsedTime(_previousCounters.Timestamp).TotalSeconds
@@ -102,14 +105,18 @@ internal sealed class MetricsHistory : IDisposable
 
             _samples.Enqueue(
                 new MetricsSample(
-                    GetCounterDelta(_currentValues[IdsMetricName], _previousCounters.Ids) / seconds,
-                    GetCounterDelta(_currentValues[MessagesMetricName], _previousCounters.Messages) / seconds,
+                    GetCounterDelta(_latestValueByMetricName[IdsMetricName], _previousCounters.Ids) / seconds,
+                    GetCounterDelta(_latestValueByMetricName[MessagesMetricName], _previousCounters.Messages) / seconds,
                     latency?.P50Ms,
                     latency?.P99Ms,
-                    (int)_currentValues[LeaderMetricName]
+                    (int)_latestValueByMetricName[LeaderIdMetricName]
                 )
             );
-            _previousCounters = (timestamp, _currentValues[IdsMetricName], _currentValues[MessagesMetricName]);
+            _previousCounters = (
+                timestamp,
+                _latestValueByMetricName[IdsMetricName],
+                _latestValueByMetricName[MessagesMetricName]
+            );
         }
     }
 
@@ -117,7 +124,7 @@ internal sealed class MetricsHistory : IDisposable
     private static double GetCounterDelta(double current, double previous) =>
         current < previous ? current : current - previous;
 
-    internal Task HandleAsync(HttpContext context)
+    internal Task WriteHistoryResponseAsync(HttpContext context)
     {
         List<MetricsSample> samples;
         lock (_lock)

@@ -15,27 +15,27 @@ internal static class StatusPage
 
     public static void MapEndpoints(IEndpointRouteBuilder routes)
     {
-        MapFile(routes, "/", "status.html", "text/html; charset=utf-8");
-        MapFile(routes, "/api.js", "api.js", "text/javascript; charset=utf-8");
-        MapFile(routes, "/status.js", "status.js", "text/javascript; charset=utf-8");
-        MapFile(routes, "/charts.js", "charts.js", "text/javascript; charset=utf-8");
-        MapFile(routes, "/registers", "registers.html", "text/html; charset=utf-8");
-        MapFile(routes, "/registers.js", "registers.js", "text/javascript; charset=utf-8");
-        MapFile(routes, "/status.css", "status.css", "text/css; charset=utf-8");
-        MapFile(routes, "/favicon.svg", "favicon.svg", "image/svg+xml");
+        MapEmbeddedAsset(routes, "/", "status.html", "text/html; charset=utf-8");
+        MapEmbeddedAsset(routes, "/api.js", "api.js", "text/javascript; charset=utf-8");
+        MapEmbeddedAsset(routes, "/status.js", "status.js", "text/javascript; charset=utf-8");
+        MapEmbeddedAsset(routes, "/charts.js", "charts.js", "text/javascript; charset=utf-8");
+        MapEmbeddedAsset(routes, "/registers", "registers.html", "text/html; charset=utf-8");
+        MapEmbeddedAsset(routes, "/registers.js", "registers.js", "text/javascript; charset=utf-8");
+        MapEmbeddedAsset(routes, "/status.css", "status.css", "text/css; charset=utf-8");
+        MapEmbeddedAsset(routes, "/favicon.svg", "favicon.svg", "image/svg+xml");
     }
 
     /// <summary>Returns whether routing has matched one of the static files of the pages.</summary>
-    public static bool IsPageFile(HttpContext context) =>
-        context.GetEndpoint()?.Metadata.GetMetadata<PageFileMetadata>() is not null;
+    public static bool IsStaticAssetRequest(HttpContext context) =>
+        context.GetEndpoint()?.Metadata.GetMetadata<StaticAssetEndpointMarker>() is not null;
 
-    private static void MapFile(IEndpointRouteBuilder routes, string path, string file, string contentType)
+    private static void MapEmbeddedAsset(IEndpointRouteBuilder routes, string path, string file, string contentType)
     {
         var asset = new Lazy<StaticAsset>(() => LoadAsset(file));
         routes
             .MapGet(path, context => SendAssetAsync(context, asset.Value, contentType))
             .AllowUnauthenticated()
-            .WithMetadata(new PageFileMetadata());
+            .WithMetadata(new StaticAssetEndpointMarker());
     }
 
     private static StaticAsset LoadAsset(string file)
@@ -72,7 +72,7 @@ internal static class StatusPage
         await context.Response.BodyWriter.WriteAsync(asset.Bytes);
     }
 
-    private sealed class PageFileMetadata;
+    private sealed class StaticAssetEndpointMarker;
 
     private sealed record StaticAsset(byte[] Bytes, string ETag);
 }

@@ -10,7 +10,7 @@ internal static class ClientModelMapper
     public static SequenceInfo ToSequenceInfo(in SequenceState sequence) =>
         new(
             sequence.Name,
-            sequence.Start,
+            sequence.StartId,
             sequence.Step,
             sequence.LastId,
             TimeSpan.FromMilliseconds(sequence.IdempotencyKeyRetentionMs)
@@ -43,7 +43,7 @@ internal static class ClientModelMapper
             {
                 FirstIdOrOffset = key.FirstId,
                 LastIdOrOffset = key.LastId,
-                SequenceStep = key.Step,
+                SequenceStep = key.SequenceStep,
                 IsReplayedByIdempotencyKey = true,
                 IdempotencyKeyExpiresAtMs = key.ExpiresAtMs,
                 NumberTemplate = key.NumberTemplate,
@@ -52,13 +52,13 @@ internal static class ClientModelMapper
 
     /// <summary>A key that would expire after the year 9999 says the end of it.</summary>
     private static DateTimeOffset ToDateTimeOffset(long unixMs) =>
-        DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, CommandCodec.MaxTimeMs));
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, CommandCodec.MaxUnixTimeMs));
 
     public static TopicInfo ToTopicInfo(TopicDescription topic) =>
         new(
             topic.Name,
             topic.Id,
-            topic.FirstOffset,
+            topic.FirstRetainedOffset,
             topic.LastOffset,
             topic.SizeBytes,
             ToClientRetention(topic.Retention),

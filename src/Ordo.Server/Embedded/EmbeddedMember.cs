@@ -30,13 +30,13 @@ internal sealed partial class EmbeddedMember(
     private readonly ILogger<EmbeddedMember> _log = loggerFactory.CreateLogger<EmbeddedMember>();
     private MemberWebHost? _webHost;
     private volatile MemberHost? _memberHost;
-    private Task _monitorTask = Task.CompletedTask;
+    private Task _stopOnFailureTask = Task.CompletedTask;
 
     public int Id { get; private set; }
 
-    public bool CanRetry => !HasStopped;
+    public bool CanRetryCalls => !HasStopped;
 
-    public bool HasStopped => _memberHost is { Stopped.IsCompleted: true };
+    public bool HasStopped => _memberHost is { StopReasonTask.IsCompleted: true };
 
     public MemberHost? MemberHost => _memberHost;
 
@@ -69,9 +69,9 @@ internal sealed partial class EmbeddedMember(
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var options = LoadOptions();
-        var opensPorts = options.Self is not { ApiPort: 0, PeerPort: 0 };
+        var opensPorts = options.SelfMemberEntry is not { ApiPort: 0, PeerPort: 0 };
         var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
-        options.Certificate = ServerCertificate.Load(options.TlsFiles, loggerFactory);
+        options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory);
         var host = openHost(options, loggerFactory);
         _memberHost = host;
         if (address is not null)
@@ -85,23 +85,23 @@ internal sealed partial class EmbeddedMember(
         if (options.Members.Count == 1)
         {
             // A single member waits only for its discovery period, so it can serve as soon as the host has started.
-            await Task.WhenAny(host.BootstrapDecided, host.Stopped).WaitAsync(cancellationToken);
+            await Task.WhenAny(host.BootstrapDecidedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }
 
         // It waits for no leader and for no new cluster: programs that start one after the other would wait for each
         // other.
         if (host.BootstrapState == BootstrapState.Bootstrapped)
         {
-            await Task.WhenAny(host.Started, host.Stopped).WaitAsync(cancellationToken);
+            await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }
 
-        if (host.Stopped.IsCompleted)
+        if (host.StopReasonTask.IsCompleted)
         {
-            throw new MemberStoppedException(await host.Stopped ?? host.GetNotRunningReason());
+            throw new MemberStoppedException(await host.StopReasonTask ?? host.GetNotRunningReason());
         }
 
         LogStarted(options.MemberId, options.DataDirectory);
-        _monitorTask = StopApplicationOnFailureAsync(host);
+        _stopOnFailureTask = StopApplicationOnFailureAsync(host);
     }
 
     public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
@@ -118,7 +118,7 @@ internal sealed partial class EmbeddedMember(
         if (_memberHost is { } host)
         {
             await host.StopAsync();
-            await _monitorTask;
+            await _stopOnFailureTask;
         }
 
         if (_webHost is { } webHost)
@@ -158,7 +158,7 @@ internal sealed partial class EmbeddedMember(
 
     private async Task StopApplicationOnFailureAsync(MemberHost host)
     {
-        if (await host.Stopped is { } reason)
+        if (await host.StopReasonTask is { } reason)
         {
             LogMemberFailed(Id, LineSanitizer.Sanitize(reason));
             Environment.ExitCode = 1; // Whoever watches the process learns that this was no stop that somebody asked for.

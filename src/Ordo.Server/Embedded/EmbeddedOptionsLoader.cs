@@ -15,7 +15,7 @@ internal static class EmbeddedOptionsLoader
     private const string LoopbackAddress = "127.0.0.1";
 
     /// <summary>What the section may hold besides, because the client library reads it, too.</summary>
-    private static readonly HashSet<string> ClientSettingKeys = new(
+    private static readonly HashSet<string> ClientLibrarySettingKeys = new(
         typeof(OrdoClientOptions).GetProperties().Select(property => property.Name),
         StringComparer.OrdinalIgnoreCase
     );
@@ -28,12 +28,15 @@ internal static class EmbeddedOptionsLoader
             .Where(pair => pair.Value is not null)
             .Select(pair => pair.Key)
             .Where(key => !IsClientSettingKey(key.Split(':')) && !section.GetSection(key).GetChildren().Any());
-        if (keys.FirstOrDefault(key => !Settings.IsKnownKey(key, Settings.ForEmbeddedMember)) is { } unknown)
+        if (
+            keys.FirstOrDefault(key => !SettingDefinitions.IsKnownKey(key, SettingDefinitions.ForEmbeddedMember)) is
+            { } unknown
+        )
         {
-            throw Settings.CreateUnknownKeyError(
+            throw SettingDefinitions.CreateUnknownKeyError(
                 unknown,
                 section[unknown],
-                Settings.ForEmbeddedMember,
+                SettingDefinitions.ForEmbeddedMember,
                 CreateSettingError
             );
         }
@@ -50,14 +53,14 @@ internal static class EmbeddedOptionsLoader
                     )
                     .Members;
         var options = new OrdoMemberOptions { Members = [.. members] };
-        Settings.BindToOptions(section, Settings.ForEmbeddedMember, options, CreateSettingError);
+        SettingDefinitions.BindToOptions(section, SettingDefinitions.ForEmbeddedMember, options, CreateSettingError);
         return options;
     }
 
     /// <summary>Checks options, and fills in what they leave open.</summary>
     public static OrdoMemberOptions ValidateAndApplyDefaults(OrdoMemberOptions options, string contentRoot)
     {
-        Settings.ValidateValues(options, Settings.ForEmbeddedMember, CreateSettingError);
+        SettingDefinitions.ValidateValues(options, SettingDefinitions.ForEmbeddedMember, CreateSettingError);
         var members =
             options.Members.Count > 0
                 ? options.Members
@@ -76,16 +79,16 @@ internal static class EmbeddedOptionsLoader
         {
             Members = [.. cluster.Members.Select(WithApiPort)],
             MemberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId,
-            SettingPrefix = $"{OrdoMemberOptions.SectionName}:",
+            SettingNamePrefixInMessages = $"{OrdoMemberOptions.SectionName}:",
             TlsFiles = new TlsFilePaths(
                 ResolvePath(options.TlsFiles.CertificatePath),
-                ResolvePath(options.TlsFiles.KeyPath),
+                ResolvePath(options.TlsFiles.PrivateKeyPath),
                 ResolvePath(options.TlsFiles.CaPath)
             ),
         };
-        Settings.ValidateCombination(resolved, CreateSettingError);
+        SettingDefinitions.ValidateCrossSettingRules(resolved, CreateSettingError);
         resolved.DataDirectory = Path.GetFullPath(
-            string.IsNullOrWhiteSpace(options.DataDirectory) ? resolved.Self.Data : options.DataDirectory,
+            string.IsNullOrWhiteSpace(options.DataDirectory) ? resolved.SelfMemberEntry.Data : options.DataDirectory,
             contentRoot
         );
         return resolved;
@@ -105,8 +108,8 @@ internal static class EmbeddedOptionsLoader
     /// Whether the client library reads a key, for itself or a client with a name; the time-out is the member's, too.
     /// </summary>
     private static bool IsClientSettingKey(string[] parts) =>
-        (ClientSettingKeys.Contains(parts[0]) && !parts[0].Equals("timeout", StringComparison.OrdinalIgnoreCase))
-        || (parts.Length > 1 && ClientSettingKeys.Contains(parts[1]));
+        (ClientLibrarySettingKeys.Contains(parts[0]) && !parts[0].Equals("timeout", StringComparison.OrdinalIgnoreCase))
+        || (parts.Length > 1 && ClientLibrarySettingKeys.Contains(parts[1]));
 
     /// <summary>A member of the section, which may leave out its ports and its directory.</summary>
     private static ClusterFile.UnparsedMember ToUnparsedMember(IConfigurationSection member, bool hasPeers)

@@ -9,7 +9,7 @@ internal interface IInProcessMember : IStateReader
     int Id { get; }
 
     /// <summary>Whether asking again may be of use; not once it has stopped.</summary>
-    bool CanRetry { get; }
+    bool CanRetryCalls { get; }
 
     /// <summary>Whether it has stopped for good.</summary>
     bool HasStopped { get; }

@@ -9,7 +9,7 @@ namespace Ordo.Server.Embedded;
 /// </summary>
 internal sealed class InProcessClient(IInProcessMember member, Func<TimeSpan> timeout, TimeProvider time)
     : IOrdoClient,
-        IReplicaOwner,
+        IReplicaRegistryProvider,
         IDisposable
 {
     private readonly InProcessInvoker _invoker = new(member, timeout, time);

@@ -26,13 +26,13 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     /// </summary>
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(320);
 
-    private volatile bool _closed;
+    private volatile bool _isClosed;
 
     public ReplicaRegistry Replicas { get; } = new();
 
-    public void Close() => _closed = true;
+    public void Close() => _isClosed = true;
 
-    public void ThrowIfClosed() => ObjectDisposedException.ThrowIf(_closed, typeof(InProcessClient));
+    public void ThrowIfClosed() => ObjectDisposedException.ThrowIf(_isClosed, typeof(InProcessClient));
 
     /// <summary>Takes ids or publishes messages.</summary>
     public async ValueTask<T> SubmitNextOrPublishAsync<T>(
@@ -58,10 +58,10 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
             if (outcome.Failure is not { } failure)
             {
                 ThrowIfRejected(outcome.Result, command);
-                return read(AdjustResultForRetries(call, outcome.Result));
+                return read(ClearReplayedFlagAfterUnknownOutcome(call, outcome.Result));
             }
 
-            call = await WaitBeforeRetryAsync(
+            call = await WaitBeforeRetryOrThrowAsync(
                 call,
                 failure,
                 isIdempotent: command
@@ -100,7 +100,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
                 return outcome.Result;
             }
 
-            call = await WaitBeforeRetryAsync(call, failure, isIdempotent, cancellation);
+            call = await WaitBeforeRetryOrThrowAsync(call, failure, isIdempotent, cancellation);
         }
     }
 
@@ -122,7 +122,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
                 return outcome.Value!;
             }
 
-            call = await WaitBeforeRetryAsync(
+            call = await WaitBeforeRetryOrThrowAsync(
                 call,
                 failure with
                 {
@@ -149,7 +149,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
         while (true)
         {
             ThrowIfClosed();
-            var outcome = await reader.ReadNextPageAsync(cancellation);
+            var outcome = await reader.WaitForNextPageAsync(cancellation);
             if (outcome.Failure is not { } failure)
             {
                 yield return outcome.Value!;
@@ -185,7 +185,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     private TimeSpan GetRemainingTime(CallState call) => call.Timeout - time.GetElapsedTime(call.StartTimestamp);
 
     /// <summary>Waits before the call is repeated, or ends it when that is of no use or not allowed.</summary>
-    private async Task<CallState> WaitBeforeRetryAsync(
+    private async Task<CallState> WaitBeforeRetryOrThrowAsync(
         CallState call,
         Failure failure,
         bool isIdempotent,
@@ -202,7 +202,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
             InitialBackoff.Ticks << Math.Min(call.RetryCount - 1, MaxBackoffExponent)
         );
         var delay = TimeSpan.FromTicks(Random.Shared.NextInt64(MinBackoff.Ticks, maxTicks));
-        if ((call.IsOutcomeUnknown && !isIdempotent) || !member.CanRetry || GetRemainingTime(call) <= delay)
+        if ((call.IsOutcomeUnknown && !isIdempotent) || !member.CanRetryCalls || GetRemainingTime(call) <= delay)
         {
             throw CreateFailureException(call, failure);
         }
@@ -241,7 +241,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
         }
 
         ThrowIfRejected(outcome.Result, command);
-        var ids = ClientModelMapper.ToIdRange(AdjustResultForRetries(call, outcome.Result));
+        var ids = ClientModelMapper.ToIdRange(ClearReplayedFlagAfterUnknownOutcome(call, outcome.Result));
         OrdoClientTelemetry.RecordAbandonedIds(ids.Count);
         return ids;
     }
@@ -261,7 +261,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
     /// <summary>
     /// Where an attempt before may have been the one that the key got its ids for, they count as this call's own.
     /// </summary>
-    private static CommandResult AdjustResultForRetries(CallState call, in CommandResult result) =>
+    private static CommandResult ClearReplayedFlagAfterUnknownOutcome(CallState call, in CommandResult result) =>
         call.IsOutcomeUnknown ? result with { IsReplayedByIdempotencyKey = false } : result;
 
     private static void ThrowIfRejected(in CommandResult result, Command command)

@@ -15,7 +15,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
     public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default)
     {
         var command = CreateNextIdsCommand(1, idempotencyKey);
-        return OrdoClientTelemetry.IsEnabled
+        return OrdoClientTelemetry.HasNextIdCallListeners
             ? GetFirstIdAsync(AllocateWithTelemetryAsync(command, cancellationToken))
             : invoker.SubmitNextOrPublishAsync(
                 command,
@@ -31,7 +31,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
     )
     {
         var command = CreateNextIdsCommand(count, idempotencyKey);
-        return OrdoClientTelemetry.IsEnabled
+        return OrdoClientTelemetry.HasNextIdCallListeners
             ? AllocateWithTelemetryAsync(command, cancellationToken)
             : AllocateIdsAsync(command, cancellationToken);
     }
@@ -60,10 +60,10 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckDateAndCount(date, count);
+        ClientLimits.CheckDocumentDateAndNumberCount(date, count);
         ClientLimits.CheckIdempotencyKey(idempotencyKey);
         var command = new IssueNumbersCommand(name, date, count, idempotencyKey);
-        return OrdoClientTelemetry.IsEnabled
+        return OrdoClientTelemetry.HasNextIdCallListeners
             ? OrdoClientTelemetry.MeasureNextIdCallAsync(name, count, () =>
                 AllocateIdsAsync(command, cancellationToken)
             )
@@ -146,7 +146,7 @@ internal sealed class InProcessSequence(InProcessInvoker invoker, string name, b
                 ? throw new OrdoRejectedException(
                     OrdoErrorCode.NumberVoided,
                     CommandProblemFactory
-                        .FromRegisterResult(SequencesService.CreateVoidedResult(record), name, "")
+                        .FromRegisterResult(SequencesService.CreateNumberVoidedResult(record), name, "")
                         .Detail
                 )
             : ClientModelMapper.ToIdRange(record);

@@ -8,7 +8,9 @@ using TopicRetention = Ordo.Client.TopicRetention;
 namespace Ordo.Server.Embedded;
 
 /// <summary>A topic of a member in the same process.</summary>
-internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool mustExist) : ITopic, IReplicaOwner
+internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool mustExist)
+    : ITopic,
+        IReplicaRegistryProvider
 {
     public string Name => name;
 
@@ -35,7 +37,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckMessages(messages);
+        ClientLimits.CheckMessageBatch(messages);
         return invoker.SubmitNextOrPublishAsync(
             CreatePublishCommand(
                 [.. messages.Select(static message => CopyMessage(message.Data, message.ContentType))],
@@ -66,7 +68,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
                     page.TopicId
                 )
                 {
-                    IsSkipped = message.IsSkipped,
+                    IsSkipped = message.IsSkippedByReplicas,
                 };
             }
         }
@@ -75,10 +77,10 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
     public Task<TopicInfo> CreateAsync(
         TopicRetention? retention = null,
         CancellationToken cancellationToken = default
-    ) => CreateOrUpdateAsync(retention ?? new TopicRetention(), isUpdate: false, cancellationToken);
+    ) => CreateOrSetRetentionAsync(retention ?? new TopicRetention(), isUpdate: false, cancellationToken);
 
     public Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default) =>
-        CreateOrUpdateAsync(retention, isUpdate: true, cancellationToken);
+        CreateOrSetRetentionAsync(retention, isUpdate: true, cancellationToken);
 
     public Task<TopicInfo?> GetAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
@@ -153,7 +155,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
         )
             is { } found
             ? new TopicCheckpoint(
-                found.Offset,
+                found.LastCoveredOffset,
                 ClientModelMapper.ConcatenateCheckpointParts(found.Parts),
                 found.TopicId
             )
@@ -167,7 +169,7 @@ internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool
         return new PublishCommand(name, messages, !mustExist, key);
     }
 
-    private async Task<TopicInfo> CreateOrUpdateAsync(
+    private async Task<TopicInfo> CreateOrSetRetentionAsync(
         TopicRetention retention,
         bool isUpdate,
         CancellationToken cancellation

@@ -18,7 +18,7 @@ internal sealed class ClusterService(MemberHost host, int selfId, TimeSpan deadl
     )
     {
         var caller = Caller.FromHttpContext(context.GetHttpContext());
-        GrpcFrontEnd.ThrowIfProblem(await caller.AuthorizeAsync(Permission.Admin, "", deadline));
+        GrpcFrontEnd.ThrowIfProblem(await caller.CatchUpAndCheckPermissionAsync(Permission.Admin, "", deadline));
         int? target = request.To == 0 ? null : (int)request.To;
         if (target is { } targetId && (await host.GetClusterStatusAsync()).Members.All(member => member.Id != targetId))
         {

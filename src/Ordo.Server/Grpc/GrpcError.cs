@@ -49,7 +49,7 @@ internal readonly record struct GrpcError(Status Status, string ReasonCode)
             problem.ErrorCode
         );
 
-    public static GrpcError MemberStopping =>
+    public static GrpcError MemberStoppingError =>
         From(new Failure(FailureKind.Unavailable, "This member is stopping. Send the request to another member."));
 
     /// <summary>Why a topic cannot be read on from a place.</summary>

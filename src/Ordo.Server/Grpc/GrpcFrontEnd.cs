@@ -26,14 +26,14 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
     }
 
     /// <summary>How much of a list is asked for.</summary>
-    public static int GetPageSize(ListRequest request)
+    public static int ValidateAndGetPageSize(ListRequest request)
     {
-        ThrowIfInvalid(request.After.Length == 0 ? null : SequenceName.Validate(request.After));
+        ThrowIfInvalid(request.After.Length == 0 ? null : ResourceNameRules.Validate(request.After));
         ThrowIfInvalid(request.Limit > MaxPageSize ? $"limit is {request.Limit}; allowed: 1 to {MaxPageSize}." : null);
         return request.Limit == 0 ? MaxPageSize : (int)request.Limit;
     }
 
-    public async Task<CommandResult> SubmitCommandAsync(
+    public async Task<CommandResult> AuthorizeAndSubmitAsync(
         Command command,
         SessionRequest? session,
         ServerCallContext context
@@ -55,7 +55,7 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
 
     /// <param name="name">What is read; empty for everything.</param>
     /// <param name="validationError">What is wrong with the request.</param>
-    public async Task<T> ReadStateAsync<T>(
+    public async Task<T> AuthorizeAndReadStateAsync<T>(
         string name,
         Func<OrdoState, T> read,
         ReadLevel level,
@@ -88,7 +88,9 @@ internal sealed class GrpcFrontEnd(MemberHost host, TimeSpan deadline)
         ServerCallContext context
     ) =>
         ThrowIfProblem(
-            await Caller.FromHttpContext(context.GetHttpContext()).CheckPermissionWithCatchUpAsync(permission, name)
+            await Caller
+                .FromHttpContext(context.GetHttpContext())
+                .CheckPermissionCatchingUpIfDeniedAsync(permission, name)
         );
 
     public static void ThrowIfProblem(HttpProblem? denial)

@@ -11,7 +11,7 @@ namespace Ordo.Server.Grpc;
 /// </summary>
 internal sealed class HealthService(MemberHost host, CancellationToken stopping) : Health.HealthBase
 {
-    private static readonly string[] KnownServices =
+    private static readonly string[] KnownServiceNames =
     [
         "",
         Sequences.Descriptor.FullName,
@@ -54,7 +54,7 @@ internal sealed class HealthService(MemberHost host, CancellationToken stopping)
     }
 
     private async Task<ServingStatus> GetStatusAsync(string service) =>
-        !KnownServices.Contains(service) ? ServingStatus.ServiceUnknown
+        !KnownServiceNames.Contains(service) ? ServingStatus.ServiceUnknown
         : await ReadinessCheck.GetNotReadyReasonAsync(host) is null ? ServingStatus.Serving
         : ServingStatus.NotServing;
 }

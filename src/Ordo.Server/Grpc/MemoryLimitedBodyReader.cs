@@ -20,7 +20,7 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
         IDisposable
 {
     private readonly PipeReader _inner = context.Request.BodyReader;
-    private IDisposable? _reservation;
+    private IDisposable? _memoryReservation;
     private SequencePosition _bufferStart;
 
     public PipeReader Reader => this;
@@ -77,8 +77,8 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
 
     public void Dispose()
     {
-        _reservation?.Dispose();
-        _reservation = null;
+        _memoryReservation?.Dispose();
+        _memoryReservation = null;
     }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
@@ -87,21 +87,21 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
     private ReadResult ReserveMemory(ReadResult result)
     {
         _bufferStart = result.Buffer.Start;
-        if (result.Buffer.Length <= RequestMemoryLimiter.SmallBodyBytes)
+        if (result.Buffer.Length <= RequestMemoryLimiter.MaxBytesWithoutReservation)
         {
             return result;
         }
 
         // Health checks and reflection need no authentication, and never need a large message.
         Dispose();
-        _reservation = PermissionRequirement.FromHttpContext(context).AllowsUnauthenticated
+        _memoryReservation = PermissionRequirement.FromHttpContext(context).AllowsUnauthenticated
             ? null
             : memory.TryReserve(Caller.FromHttpContext(context).User, result.Buffer.Length);
-        if (_reservation is null)
+        if (_memoryReservation is null)
         {
             _inner.AdvanceTo(result.Buffer.End);
             throw GrpcError
-                .From(new Failure(FailureKind.Unavailable, RequestMemoryLimiter.BusyProblem.Detail))
+                .From(new Failure(FailureKind.Unavailable, RequestMemoryLimiter.MemoryLimitReachedProblem.Detail))
                 .ToException();
         }
 

@@ -9,7 +9,7 @@ namespace Ordo.Server.Grpc;
 internal sealed class RegistersService(GrpcFrontEnd frontEnd) : Registers.RegistersBase
 {
     public static void BindService(ServiceBinderBase binder, Registers.RegistersBase? service) =>
-        Registers.BindService(new ValidatingServiceBinder(binder), service);
+        Registers.BindService(new ParseErrorMappingServiceBinder(binder), service);
 
     /// <summary>A date that is none becomes one that the command's own check refuses.</summary>
     public static IssueNumbersCommand ToCommand(string name, Issue? issue, string key) =>
@@ -37,13 +37,13 @@ internal sealed class RegistersService(GrpcFrontEnd frontEnd) : Registers.Regist
         );
         return SequencesService.ToDto(
             request.Name,
-            await frontEnd.SubmitCommandAsync(command, request.Session, context)
+            await frontEnd.AuthorizeAndSubmitAsync(command, request.Session, context)
         );
     }
 
     public override async Task<NextReply> Issue(IssueRequest request, ServerCallContext context) =>
         SequencesService.ToDto(
-            await frontEnd.SubmitCommandAsync(
+            await frontEnd.AuthorizeAndSubmitAsync(
                 ToCommand(request.Name, request.Issue, request.Key),
                 request.Session,
                 context
@@ -52,7 +52,7 @@ internal sealed class RegistersService(GrpcFrontEnd frontEnd) : Registers.Regist
 
     public override async Task<VoidReply> Void(VoidRequest request, ServerCallContext context)
     {
-        var result = await frontEnd.SubmitCommandAsync(
+        var result = await frontEnd.AuthorizeAndSubmitAsync(
             new VoidNumberCommand(request.Name, request.Number, request.Reason),
             request.Session,
             context

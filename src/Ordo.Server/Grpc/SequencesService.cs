@@ -13,14 +13,14 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
     : Sequences.SequencesBase
 {
     public static void BindService(ServiceBinderBase binder, Sequences.SequencesBase? service) =>
-        Sequences.BindService(new ValidatingServiceBinder(binder), service);
+        Sequences.BindService(new ParseErrorMappingServiceBinder(binder), service);
 
     public override Task NextStream(
         IAsyncStreamReader<NextFrame> requestStream,
         IServerStreamWriter<NextReplyFrame> responseStream,
         ServerCallContext context
     ) =>
-        new NextIdsStreamHandler(
+        new NextAndPublishStreamHandler(
             frontEnd.MemberHost,
             Caller.FromHttpContext(context.GetHttpContext()),
             deadline,
@@ -43,7 +43,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             !request.MustExist,
             request.Key.Length == 0 ? null : request.Key
         );
-        return ToDto(await frontEnd.SubmitCommandAsync(command, request.Session, context));
+        return ToDto(await frontEnd.AuthorizeAndSubmitAsync(command, request.Session, context));
     }
 
     public override async Task<Sequence> Create(CreateRequest request, ServerCallContext context)
@@ -54,13 +54,13 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
             request.Step == 0 ? 1 : request.Step,
             request.KeyRetentionMs == 0 ? null : request.KeyRetentionMs
         );
-        return ToDto(request.Name, await frontEnd.SubmitCommandAsync(command, request.Session, context));
+        return ToDto(request.Name, await frontEnd.AuthorizeAndSubmitAsync(command, request.Session, context));
     }
 
     public override async Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
         ToDto(
             request.Name,
-            await frontEnd.SubmitCommandAsync(
+            await frontEnd.AuthorizeAndSubmitAsync(
                 new SetKeyRetentionCommand(request.Name, request.KeyRetentionMs),
                 request.Session,
                 context
@@ -69,12 +69,12 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
 
     public override async Task<Sequence> Get(GetRequest request, ServerCallContext context)
     {
-        var (found, sequence) = await frontEnd.ReadStateAsync(
+        var (found, sequence) = await frontEnd.AuthorizeAndReadStateAsync(
             request.Name,
             state => (state.Sequences.TryGet(request.Name, out var info), info),
             request.Level,
             context,
-            SequenceName.Validate(request.Name)
+            ResourceNameRules.Validate(request.Name)
         );
         return found
             ? ToDto(sequence)
@@ -83,8 +83,8 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
 
     public override async Task<ListReply> List(ListRequest request, ServerCallContext context)
     {
-        var limit = GrpcFrontEnd.GetPageSize(request);
-        var sequences = await frontEnd.ReadStateAsync(
+        var limit = GrpcFrontEnd.ValidateAndGetPageSize(request);
+        var sequences = await frontEnd.AuthorizeAndReadStateAsync(
             "",
             state => state.Sequences.List(request.After, limit),
             request.Level,
@@ -95,13 +95,13 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
 
     public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitCommandAsync(new RemoveSequenceCommand(request.Name), request.Session, context);
+        await frontEnd.AuthorizeAndSubmitAsync(new RemoveSequenceCommand(request.Name), request.Session, context);
         return new RemoveReply();
     }
 
     public override async Task<NextReply> GetKey(GetKeyRequest request, ServerCallContext context)
     {
-        var (found, key) = await frontEnd.ReadStateAsync(
+        var (found, key) = await frontEnd.AuthorizeAndReadStateAsync(
             request.Name,
             state =>
                 (
@@ -115,11 +115,11 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
                 ),
             request.Level,
             context,
-            SequenceName.Validate(request.Name) ?? IdempotencyKeyRules.Validate(request.Key)
+            ResourceNameRules.Validate(request.Name) ?? IdempotencyKeyRules.Validate(request.Key)
         );
         return found && key.IsVoided
                 ? throw GrpcError
-                    .From(CreateVoidedResult(key), new IssueNumbersCommand(request.Name, default))
+                    .From(CreateNumberVoidedResult(key), new IssueNumbersCommand(request.Name, default))
                     .ToException()
             : found
                 ? ToDto(
@@ -127,7 +127,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
                     {
                         FirstIdOrOffset = key.FirstId,
                         LastIdOrOffset = key.LastId,
-                        SequenceStep = key.Step,
+                        SequenceStep = key.SequenceStep,
                         IdempotencyKeyExpiresAtMs = key.ExpiresAtMs,
                         IsReplayedByIdempotencyKey = true,
                         NumberTemplate = key.NumberTemplate,
@@ -141,17 +141,19 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
     public override async Task<OpenSessionReply> OpenSession(OpenSessionRequest request, ServerCallContext context) =>
         new()
         {
-            SessionId = (await frontEnd.SubmitCommandAsync(new OpenSessionCommand(), session: null, context)).SessionId,
+            SessionId = (
+                await frontEnd.AuthorizeAndSubmitAsync(new OpenSessionCommand(), session: null, context)
+            ).SessionId,
         };
 
     public override async Task<CloseSessionReply> CloseSession(CloseSessionRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitCommandAsync(new CloseSessionCommand(request.SessionId), session: null, context);
+        await frontEnd.AuthorizeAndSubmitAsync(new CloseSessionCommand(request.SessionId), session: null, context);
         return new CloseSessionReply();
     }
 
     /// <summary>What a key got that nobody may use any more.</summary>
-    internal static CommandResult CreateVoidedResult(in IdempotencyKeyInfo key) =>
+    internal static CommandResult CreateNumberVoidedResult(in IdempotencyKeyInfo key) =>
         new()
         {
             Status = CommandStatus.NumberVoided,
@@ -187,7 +189,7 @@ internal sealed class SequencesService(GrpcFrontEnd frontEnd, TimeSpan deadline,
         new()
         {
             Name = sequence.Name,
-            Start = sequence.Start,
+            Start = sequence.StartId,
             Step = sequence.Step,
             Last = sequence.LastId,
             KeyRetentionMs = sequence.IdempotencyKeyRetentionMs,

@@ -12,7 +12,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
     : Topics.TopicsBase
 {
     public static void BindService(ServiceBinderBase binder, Topics.TopicsBase? service) =>
-        Topics.BindService(new ValidatingServiceBinder(binder), service);
+        Topics.BindService(new ParseErrorMappingServiceBinder(binder), service);
 
     /// <summary>What a publication is in the order. Its data is not copied before it stands there.</summary>
     public static PublishCommand ToCommand(NextItem item) =>
@@ -26,7 +26,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
     public override async Task<PublishReply> Publish(PublishRequest request, ServerCallContext context)
     {
         var command = ToCommand(request.Topic, ToMessageContents(request.Publication), request.MustExist, request.Key);
-        var result = await frontEnd.SubmitCommandAsync(command, request.Session, context);
+        var result = await frontEnd.AuthorizeAndSubmitAsync(command, request.Session, context);
         return new PublishReply
         {
             First = result.FirstIdOrOffset,
@@ -69,7 +69,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
-            throw GrpcError.MemberStopping.ToException();
+            throw GrpcError.MemberStoppingError.ToException();
         }
     }
 
@@ -83,7 +83,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
                 requested.RequireCheckpoint
             )
             : default;
-        var result = await frontEnd.SubmitCommandAsync(
+        var result = await frontEnd.AuthorizeAndSubmitAsync(
             new SetTopicCommand(request.Name, retention, request.Change),
             request.Session,
             context
@@ -98,13 +98,13 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
 
     public override async Task<ListTopicsReply> List(ListRequest request, ServerCallContext context)
     {
-        var limit = GrpcFrontEnd.GetPageSize(request);
+        var limit = GrpcFrontEnd.ValidateAndGetPageSize(request);
         return new ListTopicsReply
         {
             Topics =
             {
                 (
-                    await frontEnd.ReadStateAsync(
+                    await frontEnd.AuthorizeAndReadStateAsync(
                         "",
                         state => state.Topics.List(request.After, limit),
                         request.Level,
@@ -117,7 +117,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
 
     public override async Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitCommandAsync(new RemoveTopicCommand(request.Name), request.Session, context);
+        await frontEnd.AuthorizeAndSubmitAsync(new RemoveTopicCommand(request.Name), request.Session, context);
         return new RemoveReply();
     }
 
@@ -126,7 +126,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         ServerCallContext context
     )
     {
-        await frontEnd.SubmitCommandAsync(
+        await frontEnd.AuthorizeAndSubmitAsync(
             new SetConsumerOffsetCommand(
                 request.Topic,
                 request.Consumer,
@@ -142,7 +142,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
 
     public override async Task<SkipReply> Skip(SkipRequest request, ServerCallContext context)
     {
-        await frontEnd.SubmitCommandAsync(
+        await frontEnd.AuthorizeAndSubmitAsync(
             new SkipMessageCommand(request.Topic, request.Offset, request.TopicId),
             request.Session,
             context
@@ -169,13 +169,13 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
                     request.TopicId
                 )
                 : new CheckpointPartCommand(request.Topic, request.Upload, (int)request.Part, request.Data.Memory);
-        await frontEnd.SubmitCommandAsync(command, request.Session, context);
+        await frontEnd.AuthorizeAndSubmitAsync(command, request.Session, context);
         return new SaveCheckpointReply();
     }
 
     public override async Task<CheckpointPart> LoadCheckpoint(LoadCheckpointRequest request, ServerCallContext context)
     {
-        var found = await frontEnd.ReadStateAsync(
+        var found = await frontEnd.AuthorizeAndReadStateAsync(
             request.Topic,
             state => (state.Topics.Find(request.Topic), state.Topics.FindCheckpoint(request.Topic, request.Offset)),
             ReadLevel.Linearizable,
@@ -183,7 +183,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             TopicRules.ValidateName(request.Topic)
         );
         GrpcFrontEnd.ThrowIfProblem(
-            RequestMemoryLimiter.Reserve(context.GetHttpContext(), TopicRules.MaxCheckpointPartBytes)
+            RequestMemoryLimiter.ReserveUntilRequestEnds(context.GetHttpContext(), TopicRules.MaxCheckpointPartBytes)
         );
         return found switch
         {
@@ -193,7 +193,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             (_, { } checkpoint) when request.Part < checkpoint.Parts.Count => new CheckpointPart
             {
                 TopicId = checkpoint.TopicId,
-                Offset = checkpoint.Offset,
+                Offset = checkpoint.LastCoveredOffset,
                 Parts = (uint)checkpoint.Parts.Count,
                 Data = UnsafeByteOperations.UnsafeWrap(checkpoint.Parts[(int)request.Part]),
             },
@@ -218,7 +218,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             TimeMs = message.PublishedAtMs,
             Type = message.ContentType,
             Data = UnsafeByteOperations.UnsafeWrap(message.Data), // The state never writes there again.
-            Skipped = message.IsSkipped,
+            Skipped = message.IsSkippedByReplicas,
         };
 
     private static Topic ToDto(TopicDescription topic) =>
@@ -226,7 +226,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
         {
             Name = topic.Name,
             Id = topic.Id,
-            First = topic.FirstOffset,
+            First = topic.FirstRetainedOffset,
             Last = topic.LastOffset,
             Bytes = topic.SizeBytes,
             Retention = new Protocol.V1.TopicRetention
@@ -258,7 +258,11 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
             }
 
             using (
-                await RequestMemoryLimiter.ReserveAsync(context.GetHttpContext(), frame.CalculateSize(), cancellation)
+                await RequestMemoryLimiter.WaitAndReserveAsync(
+                    context.GetHttpContext(),
+                    frame.CalculateSize(),
+                    cancellation
+                )
             )
             {
                 await responseStream.WriteAsync(frame, cancellation);
@@ -268,7 +272,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
 
     private static async Task<TopicPage> ReadPageAsync(TopicReader reader, CancellationToken cancellation)
     {
-        var outcome = await reader.ReadNextPageAsync(cancellation);
+        var outcome = await reader.WaitForNextPageAsync(cancellation);
         GrpcFrontEnd.ThrowIfFailed(outcome.Failure);
         return outcome.Value!.Kind == TopicPageKind.Messages
             ? outcome.Value
@@ -276,7 +280,7 @@ internal sealed class TopicsService(SequencesService sequences, GrpcFrontEnd fro
     }
 
     private async Task<Topic> GetTopicAsync(string name, ReadLevel level, ServerCallContext context) =>
-        await frontEnd.ReadStateAsync(
+        await frontEnd.AuthorizeAndReadStateAsync(
             name,
             state => state.Topics.Find(name),
             level,

@@ -15,7 +15,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
     private const string InvalidBodyMessage =
         """The body is like {"tokenSha256":"64 hexadecimal digits","read":["prefix"],"write":[],"admin":[],"quotaPercent":25}, each optional; an empty prefix stands for everything.""";
 
-    private static readonly string[] PropertyNames = ["tokenSha256", "read", "write", "admin"];
+    private static readonly string[] BodyPropertyNames = ["tokenSha256", "read", "write", "admin"];
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -23,7 +23,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapGet("/v1/access", ListUsersAsync)
             .RequirePermission(Permission.Admin)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 ListUsersAsync,
                 "access",
                 "listUsers",
@@ -35,7 +35,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapPut("/v1/access/{name}", SetUserAsync)
             .RequirePermission(Permission.Admin, onAllNames: true)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 SetUserAsync,
                 "access",
                 "setUser",
@@ -49,7 +49,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapDelete("/v1/access/{name}", RemoveUserAsync)
             .RequirePermission(Permission.Admin, onAllNames: true)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 RemoveUserAsync,
                 "access",
                 "removeUser",
@@ -63,7 +63,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
 
     private async Task ListUsersAsync(HttpContext context)
     {
-        if (await frontEnd.ReadStateAsync(context, state => state.AccessControl.Users) is { } users)
+        if (await frontEnd.ReadStateOrWriteProblemAsync(context, state => state.AccessControl.Users) is { } users)
         {
             JsonResponse.Write(context.Response, writer =>
             {
@@ -83,7 +83,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
     private async Task SetUserAsync(HttpContext context)
     {
         var name = (string)context.Request.RouteValues["name"]!;
-        if (await frontEnd.SubmitCommandAsync<SetAccessCommand>(context, name, TryReadBody) is not null)
+        if (await frontEnd.SubmitOrWriteProblemAsync<SetAccessCommand>(context, name, TryReadBody) is not null)
         {
             // This is not an authorized read, because an admin may just have replaced the token of this request.
             var user = frontEnd.MemberHost.Users.FirstOrDefault(user => user.Name == name)
@@ -93,7 +93,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
     }
 
     private Task RemoveUserAsync(HttpContext context) =>
-        frontEnd.SubmitWithoutBodyAsync(
+        frontEnd.SubmitAndRespondNoContentAsync(
             context,
             new SetAccessCommand((string)context.Request.RouteValues["name"]!, default, [])
         );
@@ -120,7 +120,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
             var rules = new List<AccessRule>();
             foreach (var property in body.RootElement.EnumerateObject())
             {
-                var index = Array.IndexOf(PropertyNames, property.Name);
+                var index = Array.IndexOf(BodyPropertyNames, property.Name);
                 if (index == 0)
                 {
                     command = command with { TokenHash = Convert.FromHexString(property.Value.GetString()!) };
@@ -159,7 +159,7 @@ internal sealed class AccessEndpoints(HttpFrontEnd frontEnd)
         writer.WriteBoolean("hasToken", !user.TokenHash.IsEmpty);
         foreach (var permission in new[] { Permission.Read, Permission.Write, Permission.Admin })
         {
-            writer.WriteStartArray(PropertyNames[(int)permission]);
+            writer.WriteStartArray(BodyPropertyNames[(int)permission]);
             foreach (var rule in user.Rules.Where(rule => rule.Permission == permission))
             {
                 writer.WriteStringValue(rule.NamePrefix);

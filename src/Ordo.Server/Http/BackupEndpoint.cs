@@ -24,7 +24,7 @@ internal sealed class BackupEndpoint(HttpFrontEnd frontEnd)
         routes
             .MapGet("/v1/cluster/backup", SendBackupAsync)
             .RequirePermission(Permission.Admin)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 SendBackupAsync,
                 "cluster",
                 "getBackup",
@@ -41,7 +41,7 @@ internal sealed class BackupEndpoint(HttpFrontEnd frontEnd)
 
     private async Task SendBackupAsync(HttpContext context)
     {
-        if (await frontEnd.ReadStateAsync(context, state => state.CreateSnapshot()) is not { } snapshot)
+        if (await frontEnd.ReadStateOrWriteProblemAsync(context, state => state.CreateSnapshot()) is not { } snapshot)
         {
             return;
         }
@@ -73,7 +73,13 @@ internal sealed class BackupEndpoint(HttpFrontEnd frontEnd)
                 }
 
                 context.Response.BodyWriter.Write(chunk);
-                if (!SlowClientGuard.TryFlushAsync(context, TimeProvider.System).AsTask().GetAwaiter().GetResult())
+                if (
+                    !SlowClientGuard
+                        .FlushOrAbortOnTimeoutAsync(context, TimeProvider.System)
+                        .AsTask()
+                        .GetAwaiter()
+                        .GetResult()
+                )
                 {
                     throw new OperationCanceledException();
                 }

@@ -13,8 +13,8 @@ namespace Ordo.Server.Http;
 /// </summary>
 internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
 {
-    private const string OffsetHeader = "Ordo-Offset";
-    private const string CursorHeader = "Ordo-Cursor";
+    private const string CheckpointOffsetHeader = "Ordo-Offset";
+    private const string ResumeCursorHeader = "Ordo-Cursor";
     private const string ContentType = "application/octet-stream";
 
     public void Map(IEndpointRouteBuilder routes)
@@ -22,12 +22,12 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The topic.");
         routes
             .MapGet("/v1/topics/{name}/checkpoint", GetCheckpointAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 GetCheckpointAsync,
                 "topics",
                 "loadCheckpoint",
-                $"The newest checkpoint, as it was saved. The header {OffsetHeader} has the last offset that it "
-                    + $"covers, and {CursorHeader} has the cursor at which to continue reading.",
+                $"The newest checkpoint, as it was saved. The header {CheckpointOffsetHeader} has the last offset that it "
+                    + $"covers, and {ResumeCursorHeader} has the cursor at which to continue reading.",
                 name,
                 ApiDocs.ReadLevelParameter(),
                 ApiDocs.DescribeResponse(200, "The bytes.", ContentType, OpenApiSchemas.BinaryBody),
@@ -36,8 +36,8 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapPut("/v1/topics/{name}/checkpoint", SaveCheckpointAsync)
             .RequirePermission(Permission.Write)
-            .WithMetadata(RequestBody.DisableServerSizeLimit)
-            .WithApiDocs(
+            .WithMetadata(RequestBody.NoKestrelSizeLimitMetadata)
+            .WithApiDocsAndValidation(
                 SaveCheckpointAsync,
                 "topics",
                 "saveCheckpoint",
@@ -58,8 +58,8 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
     private async Task GetCheckpointAsync(HttpContext context)
     {
         if (
-            !TopicEndpoints.TryGetName(context, out var name)
-            || await frontEnd.ReadStateAsync(context, state => new CheckpointLookup(
+            !TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name)
+            || await frontEnd.ReadStateOrWriteProblemAsync(context, state => new CheckpointLookup(
                 state.Topics.Find(name) is not null,
                 state.Topics.FindCheckpoint(name)
             ))
@@ -69,7 +69,7 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
             return;
         }
 
-        if (RequestMemoryLimiter.Reserve(context, TopicRules.MaxCheckpointPartBytes) is { } busy)
+        if (RequestMemoryLimiter.ReserveUntilRequestEnds(context, TopicRules.MaxCheckpointPartBytes) is { } busy)
         {
             busy.Write(context.Response);
         }
@@ -95,14 +95,14 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
     {
         context.Response.ContentType = ContentType;
         context.Response.ContentLength = checkpoint.Parts.Sum(part => (long)part.Length);
-        context.Response.Headers[OffsetHeader] = $"{checkpoint.Offset}";
-        context.Response.Headers[CursorHeader] = TopicCursorFormat.Format(
-            new TopicCursor(checkpoint.TopicId, checkpoint.Offset + 1)
+        context.Response.Headers[CheckpointOffsetHeader] = $"{checkpoint.LastCoveredOffset}";
+        context.Response.Headers[ResumeCursorHeader] = TopicCursorFormat.Format(
+            new TopicCursor(checkpoint.TopicId, checkpoint.LastCoveredOffset + 1)
         );
         foreach (var part in checkpoint.Parts)
         {
             context.Response.BodyWriter.Write(part.Span);
-            if (!await SlowClientGuard.TryFlushAsync(context, TimeProvider.System))
+            if (!await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, TimeProvider.System))
             {
                 return;
             }
@@ -111,7 +111,7 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
 
     private async Task SaveCheckpointAsync(HttpContext context)
     {
-        if (!TopicEndpoints.TryGetName(context, out var name))
+        if (!TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
         {
             return;
         }
@@ -123,13 +123,13 @@ internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
         {
             HttpProblem
                 .Invalid(
-                    $"offset is {InputText.Quote(text)}; allowed: a cursor, or a whole number from 1 to {long.MaxValue}."
+                    $"offset is {ClientInputText.QuoteAndTruncate(text)}; allowed: a cursor, or a whole number from 1 to {long.MaxValue}."
                 )
                 .Write(context.Response);
             return;
         }
 
-        if (RequestMemoryLimiter.Reserve(context, TopicRules.MaxCheckpointPartBytes) is { } busy)
+        if (RequestMemoryLimiter.ReserveUntilRequestEnds(context, TopicRules.MaxCheckpointPartBytes) is { } busy)
         {
             busy.Write(context.Response);
             return;

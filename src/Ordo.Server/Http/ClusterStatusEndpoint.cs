@@ -14,7 +14,7 @@ internal sealed class ClusterStatusEndpoint(HttpFrontEnd frontEnd)
         routes
             .MapGet("/v1/cluster", HandleAsync)
             .RequirePermission(Permission.None)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 HandleAsync,
                 "cluster",
                 "getCluster",

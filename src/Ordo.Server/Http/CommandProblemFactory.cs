@@ -39,12 +39,12 @@ internal static class CommandProblemFactory
             CommandStatus.NotFound when command is ReleaseFenceCommand release => new(
                 StatusCodes.Status404NotFound,
                 "sequence-not-found",
-                $"There is no sequence '{release.Name}'. Create it with the settings that it had, and then state its last number. It stays fenced until then."
+                $"There is no sequence '{release.SequenceName}'. Create it with the settings that it had, and then state its last number. It stays fenced until then."
             ),
             CommandStatus.NotFound => UnknownSequence(GetResourceName(command)),
             CommandStatus.SequenceRemoved => Conflict(
                 "sequence-removed",
-                $"The sequence '{GetResourceName(command)}' was removed. Create it to take ids again{FormatResumeHint(result.FirstIdOrOffset)}."
+                $"The sequence '{GetResourceName(command)}' was removed. Create it to take ids again{FormatRecreateSequenceHint(result.FirstIdOrOffset)}."
             ),
             CommandStatus.SequenceExhausted when command is ReleaseFenceCommand => Conflict(
                 "exhausted",
@@ -52,13 +52,13 @@ internal static class CommandProblemFactory
             ),
             CommandStatus.FencedAfterRestore when command is ReleaseFenceCommand release => Conflict(
                 "fenced-after-restore",
-                $"'{release.Name}' may have issued numbers that this release does not cover, so it stays fenced. "
-                    + $"State its last number with 'ordo seq release --above {release.Name}=NUMBER'. For a period that never issued any, state its number with the ID 0. "
-                    + $"If the whole sequence never issued any, use --never-used {release.Name}."
+                $"'{release.SequenceName}' may have issued numbers that this release does not cover, so it stays fenced. "
+                    + $"State its last number with 'ordo seq release --above {release.SequenceName}=NUMBER'. For a period that never issued any, state its number with the ID 0. "
+                    + $"If the whole sequence never issued any, use --never-used {release.SequenceName}."
             ),
             CommandStatus.ConfigurationMismatch when command is ReleaseFenceCommand release => Conflict(
                 "configuration-mismatch",
-                $"'{release.Name}' has issued numbers. State the last one with 'ordo seq release --above {release.Name}=NUMBER'."
+                $"'{release.SequenceName}' has issued numbers. State the last one with 'ordo seq release --above {release.SequenceName}=NUMBER'."
             ),
             CommandStatus.FencedAfterRestore => Conflict("fenced-after-restore", DescribeRestoreFence(result, command)),
             CommandStatus.ConfigurationMismatch when command is TopicCommand topic => Conflict(
@@ -112,7 +112,7 @@ internal static class CommandProblemFactory
             ),
             CommandStatus.SessionWindowExceeded => Conflict(
                 "session-window-exceeded",
-                $"A request number must be less than {SessionRequestId.WindowSize} above the lowest awaited one. Wait for earlier answers first."
+                $"A request number must be less than {SessionRequestId.RequestWindowSize} above the lowest awaited one. Wait for earlier answers first."
             ),
             CommandStatus.ResponseDiscarded => Conflict(
                 "response-discarded",
@@ -170,7 +170,7 @@ internal static class CommandProblemFactory
             >= CommandStatus.RegisterNotFound => FromRegisterResult(
                 result,
                 GetResourceName(command),
-                (command as VoidNumberCommand)?.Number ?? "",
+                (command as VoidNumberCommand)?.FormattedNumberOrId ?? "",
                 command
             ),
             _ => throw new InvalidOperationException($"No problem belongs to {result.Status}."),
@@ -215,7 +215,7 @@ internal static class CommandProblemFactory
             ),
             CommandStatus.NumberVoided => Conflict(
                 "number-voided",
-                $"This request got {DescribeIssuedNumbers(result)} void by now. If there is a document after all, ask for another number under a new key."
+                $"This request got {DescribeVoidedNumbers(result)} void by now. If there is a document after all, ask for another number under a new key."
             ),
             CommandStatus.NumberNotFound when command is ReleaseFenceCommand => new(
                 StatusCodes.Status400BadRequest,
@@ -225,7 +225,7 @@ internal static class CommandProblemFactory
             CommandStatus.NumberNotFound => new(
                 StatusCodes.Status404NotFound,
                 "number-not-found",
-                $"'{name}' has given no number {InputText.Quote(number)}."
+                $"'{name}' has given no number {ClientInputText.QuoteAndTruncate(number)}."
             ),
             CommandStatus.NumberAmbiguous => Conflict(
                 "number-ambiguous",
@@ -233,7 +233,7 @@ internal static class CommandProblemFactory
             ),
             CommandStatus.NumberArchived => Conflict(
                 "number-archived",
-                $"{InputText.Quote(number)} is archived: note in the archive what became of it."
+                $"{ClientInputText.QuoteAndTruncate(number)} is archived: note in the archive what became of it."
             ),
             CommandStatus.PeriodNotFound => new(
                 StatusCodes.Status404NotFound,
@@ -274,7 +274,8 @@ internal static class CommandProblemFactory
     /// <summary>A user's quota gives 429, so that a load balancer does not take the member for unhealthy.</summary>
     private static HttpProblem QuotaExceeded(in CommandResult result, string code, QuotaResource resource)
     {
-        var quota = $"quota for {resource.ToString().ToLowerInvariant()} is exhausted. {QuotaAdvice.For(resource)}";
+        var quota =
+            $"quota for {resource.ToString().ToLowerInvariant()} is exhausted. {QuotaAdvice.GetAdviceText(resource)}";
         return result.IsUserQuotaExceeded
             ? new HttpProblem(
                 StatusCodes.Status429TooManyRequests,
@@ -301,7 +302,7 @@ internal static class CommandProblemFactory
             : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a name that was never used, see --never-used and --allow-new-names.";
     }
 
-    private static string DescribeIssuedNumbers(in CommandResult result) =>
+    private static string DescribeVoidedNumbers(in CommandResult result) =>
         result.NumberTemplate is not { } form ? "a number that is"
         : result.LastIdOrOffset == result.FirstIdOrOffset ? $"{form.Format(result.FirstIdOrOffset)}, which is"
         : $"{form.Format(result.FirstIdOrOffset)} to {form.Format(result.LastIdOrOffset)}, some of which are";
@@ -344,7 +345,7 @@ internal static class CommandProblemFactory
         new(StatusCodes.Status404NotFound, "topic-not-found", $"There is no topic '{name}'.");
 
     // A sequence that was at its end has no next id.
-    private static string FormatResumeHint(long next) =>
+    private static string FormatRecreateSequenceHint(long next) =>
         next == long.MaxValue ? "" : $": with start {next} and the step it had, to go on where it ended";
 
     private static string FormatIdCount(long count) => count == 1 ? "1 id" : $"{count} ids";

@@ -10,7 +10,7 @@ internal static class HeadRequestMiddleware
 {
     private static readonly HeadRequestMarker Marker = new(); // On a request that came as HEAD.
 
-    public static void UseRouting(IApplicationBuilder app)
+    public static void UseRoutingWithHeadAsGet(IApplicationBuilder app)
     {
         app.Use(next =>
             context =>

@@ -14,7 +14,7 @@ internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapGet("/health/live", HandleLivenessAsync)
             .AllowUnauthenticated()
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 HandleLivenessAsync,
                 "health",
                 "isLive",
@@ -24,7 +24,7 @@ internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapGet("/health/ready", HandleReadinessAsync)
             .AllowUnauthenticated()
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 HandleReadinessAsync,
                 "health",
                 "isReady",

@@ -13,16 +13,16 @@ namespace Ordo.Server.Http;
 internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBodyBytes)
 {
     private const string ReadLevelHeader = "Ordo-Read"; // Of an answer to a read: at which level it was made.
-    private const string ReplayedResponseHeader = "Ordo-Repeated"; // Of an answer that the key had before; a session's repeats stay as they were.
+    private const string IdempotentReplayHeader = "Ordo-Repeated"; // Of an answer that the key had before; a session's repeats stay as they were.
 
     public MemberHost MemberHost { get; } = host;
 
-    public int MaxBodyBytes { get; } = maxBodyBytes;
+    public int MaxRequestBodyBytes { get; } = maxBodyBytes;
 
     public TimeSpan RequestTimeout { get; } = deadline;
 
     /// <summary>Has a command ordered; null when there is no good result, and then the problem is written.</summary>
-    public async Task<CommandResult?> SubmitCommandAsync(
+    public async Task<CommandResult?> SubmitOrWriteProblemAsync(
         HttpContext context,
         Command command,
         SessionRequestId? session
@@ -34,14 +34,14 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
         );
 
     /// <summary>The same with the command that the JSON of the request says.</summary>
-    public async Task<CommandResult?> SubmitCommandAsync<T>(
+    public async Task<CommandResult?> SubmitOrWriteProblemAsync<T>(
         HttpContext context,
         string name,
         CommandBodyParser<T> tryRead
     )
         where T : Command
     {
-        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, MaxBodyBytes);
+        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, MaxRequestBodyBytes);
         if (rejection is { } bodyProblem)
         {
             bodyProblem.Write(context.Response);
@@ -57,13 +57,13 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
             return null;
         }
 
-        return await SubmitCommandAsync(context, command, session);
+        return await SubmitOrWriteProblemAsync(context, command, session);
     }
 
     /// <summary>Answers a request that says everything in its path, and whose success has nothing to tell.</summary>
-    public async Task SubmitWithoutBodyAsync(HttpContext context, Command command)
+    public async Task SubmitAndRespondNoContentAsync(HttpContext context, Command command)
     {
-        if (await RequestBody.ValidateEmptyAsync(context.Request, MaxBodyBytes) is { } rejection)
+        if (await RequestBody.ValidateEmptyAsync(context.Request, MaxRequestBodyBytes) is { } rejection)
         {
             rejection.Write(context.Response);
         }
@@ -75,7 +75,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
         {
             problem.Write(context.Response);
         }
-        else if (await SubmitCommandAsync(context, command, session) is not null)
+        else if (await SubmitOrWriteProblemAsync(context, command, session) is not null)
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
@@ -96,7 +96,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
 
         if (outcome.Result.IsReplayedByIdempotencyKey)
         {
-            context.Response.Headers[ReplayedResponseHeader] = "true";
+            context.Response.Headers[IdempotentReplayHeader] = "true";
         }
 
         if (outcome.Result.Status != CommandStatus.Ok)
@@ -115,14 +115,14 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     /// <summary>
     /// Reads the state at the level of <c>?read=</c>; null when nothing was read, and then the problem is written.
     /// </summary>
-    public async Task<T?> ReadStateAsync<T>(HttpContext context, Func<OrdoState, T> read)
+    public async Task<T?> ReadStateOrWriteProblemAsync<T>(HttpContext context, Func<OrdoState, T> read)
         where T : class
     {
         string? level = context.Request.Query["read"];
         if (level is not (null or "local" or "linearizable"))
         {
             HttpProblem
-                .Invalid($"read is {InputText.Quote(level)}; allowed: linearizable or local.")
+                .Invalid($"read is {ClientInputText.QuoteAndTruncate(level)}; allowed: linearizable or local.")
                 .Write(context.Response);
             return null;
         }
@@ -157,7 +157,7 @@ internal sealed class HttpFrontEnd(MemberHost host, TimeSpan deadline, int maxBo
     /// <summary>
     /// Reads on for an answer that has begun; null when it reads no more, and then the answer is cut off.
     /// </summary>
-    public async Task<T?> ContinueReadAsync<T>(HttpContext context, Func<OrdoState, T> read)
+    public async Task<T?> ReadLocalStateOrAbortAsync<T>(HttpContext context, Func<OrdoState, T> read)
         where T : class
     {
         // This member's own state is never older than what it read first, at whichever level.

@@ -25,7 +25,7 @@ internal readonly record struct HttpProblem(int StatusCode, string ErrorCode, st
     /// </summary>
     public void Write(HttpResponse response, Action<Utf8JsonWriter>? writeExtensions = null)
     {
-        if (MessageEventStream.TryWriteReconnectResponse(response, this))
+        if (MessageSseStreamer.TryWriteReconnectResponse(response, this))
         {
             return;
         }
@@ -55,10 +55,10 @@ internal readonly record struct HttpProblem(int StatusCode, string ErrorCode, st
 }
 
 /// <summary>What a client sent, as a problem repeats it.</summary>
-internal static class InputText
+internal static class ClientInputText
 {
     private const int MaxQuotedLength = 60; // Enough to know it again: the longest number has 20; names and keys of common length fit.
 
-    public static string Quote(string? text) =>
+    public static string QuoteAndTruncate(string? text) =>
         text is { Length: > MaxQuotedLength } ? $"'{text[..MaxQuotedLength]}…'" : $"'{text}'";
 }

@@ -10,13 +10,13 @@ namespace Ordo.Server.Http;
 /// <summary><c>GET /v1/sequences/{name}/keys/{key}</c>: what a key got.</summary>
 internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
 {
-    private const int SegmentsBeforeKey = 5; // Of its path, the empty one before the first slash included.
+    private const int PathSegmentCountBeforeKey = 5; // Of its path, the empty one before the first slash included.
 
     // A key may hold slashes, which stand in the path as they are or as %2F.
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGet("/v1/sequences/{name}/keys/{**key}", GetAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 GetAsync,
                 "sequences",
                 "getIdempotencyKey",
@@ -34,7 +34,7 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
 
     private async Task GetAsync(HttpContext context)
     {
-        if (!SequenceEndpoints.TryGetName(context, out var name))
+        if (!SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
         {
             return;
         }
@@ -46,7 +46,7 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
             return;
         }
 
-        var lookup = await frontEnd.ReadStateAsync(context, state => new IdempotencyKeyLookup(
+        var lookup = await frontEnd.ReadStateOrWriteProblemAsync(context, state => new IdempotencyKeyLookupResult(
             state.Sequences.TryGet(name, out _),
             state.Sequences.TryGetIdempotencyKeyInfo(name, key, state.ClusterTimeMs, out var keyInfo),
             keyInfo
@@ -87,8 +87,11 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
     private static string GetKeyFromPath(HttpContext context)
     {
         var path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2)[0];
-        var segments = path.Split('/', SegmentsBeforeKey + 1);
-        var key = segments.Length > SegmentsBeforeKey ? Uri.UnescapeDataString(segments[SegmentsBeforeKey]) : "";
+        var segments = path.Split('/', PathSegmentCountBeforeKey + 1);
+        var key =
+            segments.Length > PathSegmentCountBeforeKey
+                ? Uri.UnescapeDataString(segments[PathSegmentCountBeforeKey])
+                : "";
         // A path that is not spelled as it is routed (with dot segments, for instance) has another key here: then there
         // is none.
         return UnescapeSlashes(key) == UnescapeSlashes((string?)context.Request.RouteValues["key"]) ? key : "";
@@ -96,5 +99,5 @@ internal sealed class IdempotencyKeyEndpoint(HttpFrontEnd frontEnd)
 
     private static string? UnescapeSlashes(string? key) => key?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
 
-    private sealed record IdempotencyKeyLookup(bool HasSequence, bool HasKey, IdempotencyKeyInfo KeyInfo);
+    private sealed record IdempotencyKeyLookupResult(bool HasSequence, bool HasKey, IdempotencyKeyInfo KeyInfo);
 }

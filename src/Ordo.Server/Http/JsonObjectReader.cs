@@ -29,7 +29,7 @@ internal static class JsonObjectReader
             var seen = 0;
             while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
             {
-                var index = IndexOf(names, reader);
+                var index = FindPropertyNameIndex(names, reader);
                 if (
                     index < 0
                     || (seen & (1 << index)) != 0
@@ -82,7 +82,7 @@ internal static class JsonObjectReader
         return number != -1 || reader.ValueSpan.IndexOfAny((byte)'.', (byte)'e', (byte)'E') < 0;
     }
 
-    private static int IndexOf(string[] names, in Utf8JsonReader reader)
+    private static int FindPropertyNameIndex(string[] names, in Utf8JsonReader reader)
     {
         for (var index = 0; index < names.Length; index++)
         {

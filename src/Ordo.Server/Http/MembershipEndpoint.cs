@@ -16,12 +16,12 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
     private const string InvalidBodyMessage =
         """The body is one of {"add":"HOST:PORT"}, {"add":"HOST:PORT","learner":true}, {"promote":4}, {"remove":4} and {"replace":4}.""";
 
-    private static readonly string[] PropertyNames = ["add", "learner", "promote", "remove", "replace"];
+    private static readonly string[] BodyPropertyNames = ["add", "learner", "promote", "remove", "replace"];
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapPost("/v1/cluster/members", HandleAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 HandleAsync,
                 "cluster",
                 "changeMembers",
@@ -45,17 +45,17 @@ internal sealed class MembershipEndpoint(HttpFrontEnd frontEnd)
     public static async Task<HttpProblem?> AuthorizeAsync(Caller caller, TimeSpan deadline) =>
         caller.User is null
             ? caller.CheckPermission(Permission.Admin, "")
-            : await caller.AuthorizeAsync(Permission.Admin, "", deadline);
+            : await caller.CatchUpAndCheckPermissionAsync(Permission.Admin, "", deadline);
 
     private async Task HandleAsync(HttpContext context)
     {
-        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxBodyBytes);
+        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxRequestBodyBytes);
         var request = new MembershipChangeRequest();
         if (
             (
                 rejection
                 ?? (
-                    JsonObjectReader.TryRead(json, PropertyNames, TryReadProperty, ref request)
+                    JsonObjectReader.TryRead(json, BodyPropertyNames, TryReadProperty, ref request)
                     && request.HasExactlyOneChange
                         ? null
                         : HttpProblem.Invalid(InvalidBodyMessage)

@@ -12,7 +12,7 @@ namespace Ordo.Server.Http;
 /// <summary><c>/v1/topics/{name}/messages</c>: publish, read, wait for messages, or follow them as events.</summary>
 internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken stopping)
 {
-    private readonly MessageEventStream _eventStream = new(frontEnd, TimeProvider.System, stopping);
+    private readonly MessageSseStreamer _eventStream = new(frontEnd, TimeProvider.System, stopping);
 
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -20,8 +20,8 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         routes
             .MapPost("/v1/topics/{name}/messages", PublishAsync)
             .RequirePermission(Permission.Write)
-            .WithMetadata(RequestBody.DisableServerSizeLimit)
-            .WithApiDocs(
+            .WithMetadata(RequestBody.NoKestrelSizeLimitMetadata)
+            .WithApiDocsAndValidation(
                 PublishAsync,
                 "topics",
                 "publishMessage",
@@ -52,10 +52,10 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 422, 503, 504)
             );
         routes
-            .MapGet("/v1/topics/{name}/messages", ReadAsync)
+            .MapGet("/v1/topics/{name}/messages", ReadOrStreamMessagesAsync)
             .WithMetadata(_eventStream)
-            .WithApiDocs(
-                ReadAsync,
+            .WithApiDocsAndValidation(
+                ReadOrStreamMessagesAsync,
                 "topics",
                 "readMessages",
                 "Reads messages from an offset on, waits for them, or follows them as server-sent events.",
@@ -77,7 +77,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                     "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."
                 ),
                 ApiDocs.QueryParameter(
-                    MessageQuery.ConsumerParameter,
+                    MessageQuery.ConsumerQueryParameterName,
                     OpenApiSchemas.ResourceName,
                     "The name of the consumer. With from, its place is kept first: everything before is done."
                 ),
@@ -94,7 +94,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
                 ),
                 ApiDocs.DescribeAlternativeContentType(
                     200,
-                    MessageEventStream.ContentType,
+                    MessageSseStreamer.ContentType,
                     OpenApiSchemas.AnyString,
                     "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event offset-out-of-range tells where to go on, and is the last one."
                 ),
@@ -102,7 +102,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             );
         routes
             .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipMessageAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 SkipMessageAsync,
                 "topics",
                 "skipMessage",
@@ -117,7 +117,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
 
     private async Task PublishAsync(HttpContext context)
     {
-        if (!TopicEndpoints.TryGetName(context, out var name))
+        if (!TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
         {
             return;
         }
@@ -133,7 +133,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         {
             problem.Write(context.Response);
         }
-        else if (await frontEnd.SubmitCommandAsync(context, command, session) is { } result)
+        else if (await frontEnd.SubmitOrWriteProblemAsync(context, command, session) is { } result)
         {
             JsonResponse.Write(context.Response, writer =>
             {
@@ -170,7 +170,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         if (invalidParameter is not null)
         {
             problem = HttpProblem.Invalid(
-                $"{invalidParameter} is {InputText.Quote(request.Query[invalidParameter])}; allowed: true or false."
+                $"{invalidParameter} is {ClientInputText.QuoteAndTruncate(request.Query[invalidParameter])}; allowed: true or false."
             );
             return false;
         }
@@ -194,9 +194,9 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         return error is null;
     }
 
-    private async Task ReadAsync(HttpContext context)
+    private async Task ReadOrStreamMessagesAsync(HttpContext context)
     {
-        if (!TopicEndpoints.TryGetName(context, out var name))
+        if (!TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
         {
             return;
         }
@@ -210,15 +210,16 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             && await StoreConsumerOffsetAsync(context, query, found)
         )
         {
-            var isRemoved = found.Page is { Kind: TopicPageKind.TopicNotFound } && !found.Cursor.IsStartOfAnyTopic;
-            if (MessageEventStream.IsEventStreamRequest(context) && !isRemoved)
+            var isRemoved =
+                found.Page is { Kind: TopicPageKind.TopicNotFound } && !found.StartCursor.IsAtStartWithoutTopicId;
+            if (MessageSseStreamer.IsEventStreamRequest(context) && !isRemoved)
             {
                 var sendsCursor = found.Page is null && query.StartCursor.TopicId == 0;
-                await _eventStream.SendAsync(context, name, found.Cursor, sendsCursor);
+                await _eventStream.SendAsync(context, name, found.StartCursor, sendsCursor);
             }
-            else if ((found.Page ?? await WaitForMessagesAsync(context, query, found.Cursor)) is { } page)
+            else if ((found.Page ?? await WaitForMessagesAsync(context, query, found.StartCursor)) is { } page)
             {
-                WriteIfStillPermitted(context, name, page);
+                WritePageIfStillPermitted(context, name, page);
             }
         }
     }
@@ -226,14 +227,14 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     /// <summary>Reads the first page. Returns null after it has written a problem.</summary>
     private async Task<FirstPageResult?> ReadFirstPageAsync(HttpContext context, MessageQuery query)
     {
-        var found = await frontEnd.ReadStateAsync(context, state => ReadFirstPage(state, query));
+        var found = await frontEnd.ReadStateOrWriteProblemAsync(context, state => ReadFirstPage(state, query));
         var mayBeAhead =
             found?.Page
                 is { Kind: TopicPageKind.TopicNotFound }
                     or {
                         CursorError: CursorError.TopicIdMismatch or CursorError.BeyondEnd or CursorError.UnknownConsumer
                     }
-            && !query.StartCursor.IsStartOfAnyTopic;
+            && !query.StartCursor.IsAtStartWithoutTopicId;
         if (!mayBeAhead || context.Request.Query["read"] != "local")
         {
             return found;
@@ -259,19 +260,21 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
             && topic?.NextOffsetByConsumer.TryGetValue(consumer, out storedOffset) == false;
         if (cursor.NextOffset == 0 && topic is not null)
         {
-            cursor = new TopicCursor(topic.Id, storedOffset > 0 ? storedOffset : topic.FirstOffset);
+            cursor = new TopicCursor(topic.Id, storedOffset > 0 ? storedOffset : topic.FirstRetainedOffset);
         }
 
         var page = state.Topics.ReadPage(query.TopicName, cursor, query.MaxMessages);
 
         // A plain offset does not identify its topic, but the consumer does: it is removed together with the topic.
         var wouldSkip =
-            isNewConsumer && query.StartCursor.TopicId == 0 && query.StartCursor.NextOffset > topic!.FirstOffset;
+            isNewConsumer
+            && query.StartCursor.TopicId == 0
+            && query.StartCursor.NextOffset > topic!.FirstRetainedOffset;
         if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
         {
             page = new TopicPage(TopicPageKind.OffsetOutOfRange, topic!.Id, [])
             {
-                NextCursor = new TopicCursor(topic.Id, topic.FirstOffset),
+                NextCursor = new TopicCursor(topic.Id, topic.FirstRetainedOffset),
                 CursorError = CursorError.UnknownConsumer,
             };
         }
@@ -287,13 +290,13 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         query.ConsumerName is null
         || (query.StartCursor.NextOffset == 0 && !found.IsNewConsumer)
         || found.Page is { Kind: not TopicPageKind.Messages }
-        || await frontEnd.SubmitCommandAsync(
+        || await frontEnd.SubmitOrWriteProblemAsync(
             context,
             new SetConsumerOffsetCommand(
                 query.TopicName,
                 query.ConsumerName,
-                found.Cursor.NextOffset,
-                TopicId: found.Cursor.TopicId
+                found.StartCursor.NextOffset,
+                TopicId: found.StartCursor.TopicId
             ),
             session: null
         )
@@ -305,13 +308,13 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     private async Task<TopicPage?> WaitForMessagesAsync(HttpContext context, MessageQuery query, TopicCursor cursor)
     {
         var emptyPage = new TopicPage(TopicPageKind.Messages, cursor.TopicId, []) { NextCursor = cursor };
-        if (query.WaitTimeout == TimeSpan.Zero)
+        if (query.LongPollTimeout == TimeSpan.Zero)
         {
             return emptyPage;
         }
 
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        timeoutSource.CancelAfter(query.WaitTimeout);
+        timeoutSource.CancelAfter(query.LongPollTimeout);
         try
         {
             return HttpFrontEnd.GetValueOrWriteProblem(
@@ -332,7 +335,7 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
     }
 
     /// <summary>A long poll can outlast the permission that admitted it, so the permission is checked again.</summary>
-    private static void WriteIfStillPermitted(HttpContext context, string name, TopicPage page)
+    private static void WritePageIfStillPermitted(HttpContext context, string name, TopicPage page)
     {
         if (Caller.FromHttpContext(context).CheckPermission(Permission.Read, name) is { } denied)
         {
@@ -353,7 +356,10 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         {
             OffsetOutOfRangeProblem.Write(response, name, page);
         }
-        else if (RequestMemoryLimiter.Reserve(response.HttpContext, MessageJson.EstimateBytes(page)) is { } busy)
+        else if (
+            RequestMemoryLimiter.ReserveUntilRequestEnds(response.HttpContext, MessageJson.EstimateBytes(page)) is
+            { } busy
+        )
         {
             busy.Write(response);
         }
@@ -379,15 +385,15 @@ internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken 
         if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
         {
             HttpProblem
-                .Invalid($"The offset is {InputText.Quote(text)}; allowed: a whole number from 1 on.")
+                .Invalid($"The offset is {ClientInputText.QuoteAndTruncate(text)}; allowed: a whole number from 1 on.")
                 .Write(context.Response);
         }
-        else if (TopicEndpoints.TryGetName(context, out var name))
+        else if (TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
         {
-            await frontEnd.SubmitWithoutBodyAsync(context, new SkipMessageCommand(name, offset));
+            await frontEnd.SubmitAndRespondNoContentAsync(context, new SkipMessageCommand(name, offset));
         }
     }
 
     /// <summary>Where a read begins, and what is there; no page when that offset is not there yet.</summary>
-    private sealed record FirstPageResult(TopicCursor Cursor, TopicPage? Page, bool IsNewConsumer);
+    private sealed record FirstPageResult(TopicCursor StartCursor, TopicPage? Page, bool IsNewConsumer);
 }

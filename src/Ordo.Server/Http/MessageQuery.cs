@@ -9,22 +9,22 @@ namespace Ordo.Server.Http;
 /// Where it goes on; offset 0 for its kept place, or else for the first message that is kept.
 /// </param>
 /// <param name="ConsumerName">The name under which its place is kept; null for none.</param>
-/// <param name="WaitTimeout">How long it waits for a message that is not there yet.</param>
+/// <param name="LongPollTimeout">How long it waits for a message that is not there yet.</param>
 internal sealed record MessageQuery(
     string TopicName,
     TopicCursor StartCursor,
     string? ConsumerName,
     int MaxMessages,
-    TimeSpan WaitTimeout
+    TimeSpan LongPollTimeout
 )
 {
     /// <summary>What a browser sends when it opens a stream of events again (the HTML standard, section 9.2).</summary>
     public const string LastEventIdHeader = "Last-Event-ID";
 
     /// <summary>The query parameter that names a consumer.</summary>
-    public const string ConsumerParameter = "consumer";
+    public const string ConsumerQueryParameterName = "consumer";
 
-    private const int MaxWaitMs = 5 * 60 * 1000; // Boxes on the way forget a connection that is silent for longer.
+    private const int MaxLongPollMs = 5 * 60 * 1000; // Boxes on the way forget a connection that is silent for longer.
 
     private static readonly (string Suffix, int Ms)[] DurationUnits = [("ms", 1), ("s", 1000), ("m", 60_000)];
 
@@ -33,16 +33,19 @@ internal sealed record MessageQuery(
         var (parameters, lastEventId) = (request.Query, request.Headers[LastEventIdHeader]);
         var cursor = default(TopicCursor);
         var (limit, waitMs) = (0, 0);
-        var consumer = parameters[ConsumerParameter].Count == 0 ? null : parameters[ConsumerParameter].ToString();
+        var consumer =
+            parameters[ConsumerQueryParameterName].Count == 0
+                ? null
+                : parameters[ConsumerQueryParameterName].ToString();
         var error =
             !TryParseStartCursor(parameters["from"], ref cursor)
-                ? $"from is {InputText.Quote(parameters["from"])}; allowed: the 'cursor' of an earlier response, or an offset from 1 to {long.MaxValue}."
+                ? $"from is {ClientInputText.QuoteAndTruncate(parameters["from"])}; allowed: the 'cursor' of an earlier response, or an offset from 1 to {long.MaxValue}."
             : !TryParseEventId(lastEventId, ref cursor)
-                ? $"{LastEventIdHeader} is {InputText.Quote(lastEventId)}; allowed: the id of an event of this topic."
+                ? $"{LastEventIdHeader} is {ClientInputText.QuoteAndTruncate(lastEventId)}; allowed: the id of an event of this topic."
             : !PagedListEndpoint<TopicDescription>.TryParseLimit(parameters["limit"], out limit)
-                ? $"limit is {InputText.Quote(parameters["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
+                ? $"limit is {ClientInputText.QuoteAndTruncate(parameters["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
             : !TryParseWaitTimeout(parameters["wait"], out waitMs)
-                ? $"wait is {InputText.Quote(parameters["wait"])}; allowed: a time such as 500ms, 30s or 2m, up to 5m."
+                ? $"wait is {ClientInputText.QuoteAndTruncate(parameters["wait"])}; allowed: a time such as 500ms, 30s or 2m, up to 5m."
             : consumer is null ? null
             : TopicRules.ValidateConsumerName(consumer);
         problem = error is null ? default : HttpProblem.Invalid(error);
@@ -75,7 +78,7 @@ internal sealed record MessageQuery(
         if (
             unit.Ms == 0
             || !TopicCursorFormat.TryParseNumber(wait[..^unit.Suffix.Length], out var count)
-            || count > MaxWaitMs / unit.Ms
+            || count > MaxLongPollMs / unit.Ms
         )
         {
             return text.Count == 0;

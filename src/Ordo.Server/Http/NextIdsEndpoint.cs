@@ -16,13 +16,13 @@ namespace Ordo.Server.Http;
 /// </summary>
 internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
 {
-    private const int MaxResponseBytes = 384; // Of ids: 200 characters of name, two numbers of 19 digits, a time stamp of 24, and what is between.
+    private const int MaxIdsResponseBytes = 384; // Of ids: 200 characters of name, two numbers of 19 digits, a time stamp of 24, and what is between.
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapPost("/v1/sequences/{name}/next", HandleAsync)
             .RequirePermission(Permission.Write)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 HandleAsync,
                 "sequences",
                 "nextIds",
@@ -56,7 +56,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
 
     private async Task HandleAsync(HttpContext context)
     {
-        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxBodyBytes);
+        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxRequestBodyBytes);
         if (rejection is { } bodyProblem)
         {
             bodyProblem.Write(context.Response);
@@ -68,7 +68,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         {
             problem.Write(context.Response);
         }
-        else if (await frontEnd.SubmitCommandAsync(context, command, session) is { } result)
+        else if (await frontEnd.SubmitOrWriteProblemAsync(context, command, session) is { } result)
         {
             if (result.NumberTemplate is { } form)
             {
@@ -93,7 +93,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         var query = request.QueryString.HasValue ? request.Query : QueryCollection.Empty;
         if (
             !SessionHeaders.TryRead(request.Headers, out session, out problem)
-            || !NextIdsRequestBody.TryMergeWithParameter(
+            || !NextIdsRequestBody.TryMergeWithQueryOrHeaderValue(
                 "count",
                 "the query",
                 query["count"],
@@ -101,7 +101,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                 out var countValues,
                 out problem
             )
-            || !NextIdsRequestBody.TryMergeWithParameter(
+            || !NextIdsRequestBody.TryMergeWithQueryOrHeaderValue(
                 "create",
                 "the query",
                 query["create"],
@@ -109,7 +109,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                 out var createValues,
                 out problem
             )
-            || !NextIdsRequestBody.TryMergeWithParameter(
+            || !NextIdsRequestBody.TryMergeWithQueryOrHeaderValue(
                 "date",
                 "the query",
                 query["date"],
@@ -117,7 +117,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
                 out var dateValues,
                 out problem
             )
-            || !NextIdsRequestBody.TryMergeWithParameter(
+            || !NextIdsRequestBody.TryMergeWithQueryOrHeaderValue(
                 "key",
                 $"the header {RequestParameterValidator.IdempotencyKeyHeader}",
                 request.Headers[RequestParameterValidator.IdempotencyKeyHeader],
@@ -133,14 +133,16 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         if (!TryParseCount(countValues, out var count))
         {
             problem = HttpProblem.Invalid(
-                $"count is {InputText.Quote(countValues)}; allowed: a whole number from 1 to {SequenceRules.MaxIdsPerCommand}."
+                $"count is {ClientInputText.QuoteAndTruncate(countValues)}; allowed: a whole number from 1 to {SequenceRules.MaxIdsPerCommand}."
             );
             return false;
         }
 
         if (!TryParseBoolean(createValues, defaultValue: true, out var create))
         {
-            problem = HttpProblem.Invalid($"create is {InputText.Quote(createValues)}; allowed: true or false.");
+            problem = HttpProblem.Invalid(
+                $"create is {ClientInputText.QuoteAndTruncate(createValues)}; allowed: true or false."
+            );
             return false;
         }
 
@@ -156,7 +158,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         else
         {
             problem = HttpProblem.Invalid(
-                $"date is {InputText.Quote(dateValues)}; allowed: a day that exists, such as 2026-12-31."
+                $"date is {ClientInputText.QuoteAndTruncate(dateValues)}; allowed: a day that exists, such as 2026-12-31."
             );
             return false;
         }
@@ -183,7 +185,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
         return text.Count == 0
             || (
                 int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out count)
-                && SequenceRules.ValidateCount(count) is null
+                && SequenceRules.ValidateIdCount(count) is null
             );
     }
 
@@ -224,7 +226,7 @@ internal sealed class NextIdsEndpoint(HttpFrontEnd frontEnd)
 
     private static void WriteIds(HttpResponse response, NextIdsCommand command, in CommandResult result)
     {
-        var bytes = response.BodyWriter.GetSpan(MaxResponseBytes);
+        var bytes = response.BodyWriter.GetSpan(MaxIdsResponseBytes);
         var position = WriteBytes(bytes, 0, "{\"name\":\""u8);
         position += Encoding.ASCII.GetBytes(command.Name, bytes[position..]);
         position = WriteNumber(bytes, WriteBytes(bytes, position, "\",\"first\":"u8), result.FirstIdOrOffset);

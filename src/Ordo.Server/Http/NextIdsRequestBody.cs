@@ -31,7 +31,7 @@ internal record struct NextIdsRequestBody(string? Count, string? Create, string?
     }
 
     /// <summary>One value out of two places; false when they say different things.</summary>
-    public static bool TryMergeWithParameter(
+    public static bool TryMergeWithQueryOrHeaderValue(
         string name,
         string location,
         StringValues otherValue,
@@ -45,7 +45,7 @@ internal record struct NextIdsRequestBody(string? Count, string? Create, string?
             bodyValue is null || otherValue.Count == 0 || otherValue == bodyValue
                 ? default
                 : HttpProblem.Invalid(
-                    $"{name} is {InputText.Quote(bodyValue)} in the body and {InputText.Quote(otherValue)} in {location}. Give it once."
+                    $"{name} is {ClientInputText.QuoteAndTruncate(bodyValue)} in the body and {ClientInputText.QuoteAndTruncate(otherValue)} in {location}. Give it once."
                 );
         return problem == default;
     }

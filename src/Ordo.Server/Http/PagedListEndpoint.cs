@@ -31,23 +31,25 @@ internal sealed class PagedListEndpoint<T>(
         {
             HttpProblem
                 .Invalid(
-                    $"limit is {InputText.Quote(query["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
+                    $"limit is {ClientInputText.QuoteAndTruncate(query["limit"])}; allowed: a whole number from 1 to {long.MaxValue}."
                 )
                 .Write(context.Response);
             return;
         }
 
         var after = query["after"].ToString();
-        if (after.Length > 0 && SequenceName.Validate(after, kind) is { } error)
+        if (after.Length > 0 && ResourceNameRules.Validate(after, kind) is { } error)
         {
-            HttpProblem.Invalid($"after is {InputText.Quote(after)}: {error}").Write(context.Response);
+            HttpProblem.Invalid($"after is {ClientInputText.QuoteAndTruncate(after)}: {error}").Write(context.Response);
         }
         else if (
-            await frontEnd.ReadStateAsync(context, state => readPage(state, after, Math.Min(limit, PageSize))) is
+            await frontEnd.ReadStateOrWriteProblemAsync(context, state =>
+                readPage(state, after, Math.Min(limit, PageSize))
+            ) is
             { } page
         )
         {
-            await WriteAsync(context, page, limit);
+            await StreamAllPagesAsync(context, page, limit);
         }
     }
 
@@ -65,7 +67,7 @@ internal sealed class PagedListEndpoint<T>(
     /// <summary>
     /// Writes a page, sends it, and only then reads the next one: a slow reader has no more than one page here.
     /// </summary>
-    private async Task WriteAsync(HttpContext context, IReadOnlyList<T> page, int limit)
+    private async Task StreamAllPagesAsync(HttpContext context, IReadOnlyList<T> page, int limit)
     {
         context.Response.ContentType = JsonResponse.ContentType;
         using var writer = new Utf8JsonWriter(context.Response.BodyWriter, JsonResponse.WriterOptions);
@@ -78,8 +80,8 @@ internal sealed class PagedListEndpoint<T>(
             page = [];
             writer.Flush();
             if (
-                !await SlowClientGuard.TryFlushAsync(context, TimeProvider.System)
-                || await frontEnd.ContinueReadAsync(context, state => readPage(state, lastName, pageSize))
+                !await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, TimeProvider.System)
+                || await frontEnd.ReadLocalStateOrAbortAsync(context, state => readPage(state, lastName, pageSize))
                     is not { } next
             )
             {

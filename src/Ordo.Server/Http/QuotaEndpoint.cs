@@ -18,7 +18,7 @@ internal sealed class QuotaEndpoint(HttpFrontEnd frontEnd)
         routes
             .MapGet("/v1/cluster/quotas", ListAsync)
             .RequirePermission(Permission.Admin)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 ListAsync,
                 "cluster",
                 "listQuotas",
@@ -56,16 +56,16 @@ internal sealed class QuotaEndpoint(HttpFrontEnd frontEnd)
         writer.WriteStartObject();
         writer.WriteString("user", row.UserName);
         writer.WriteString("resource", row.Resource.ToString().ToLowerInvariant());
-        writer.WriteNumber("count", row.Used.Count);
-        writer.WriteNumber("maxCount", row.Limit.Count);
-        writer.WriteNumber("bytes", row.Used.Bytes);
-        writer.WriteNumber("maxBytes", row.Limit.Bytes);
+        writer.WriteNumber("count", row.Used.RecordCount);
+        writer.WriteNumber("maxCount", row.Limit.RecordCount);
+        writer.WriteNumber("bytes", row.Used.MemoryBytes);
+        writer.WriteNumber("maxBytes", row.Limit.MemoryBytes);
         writer.WriteEndObject();
     }
 
     private async Task ListAsync(HttpContext context)
     {
-        if (await frontEnd.ReadStateAsync(context, GetRows) is { } rows)
+        if (await frontEnd.ReadStateOrWriteProblemAsync(context, GetRows) is { } rows)
         {
             JsonResponse.Write(context.Response, writer =>
             {

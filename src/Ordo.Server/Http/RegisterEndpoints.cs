@@ -29,9 +29,9 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     {
         var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence; it has a format.");
         routes
-            .MapGet("/v1/sequences/{name}/register", ReadAsync)
-            .WithApiDocs(
-                ReadAsync,
+            .MapGet("/v1/sequences/{name}/register", ReadRegisterAsync)
+            .WithApiDocsAndValidation(
+                ReadRegisterAsync,
                 "sequences",
                 "readRegister",
                 "Every number with its date, time and key, and whether it is void and why; all as they were at one position.",
@@ -61,7 +61,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapPost("/v1/sequences/{name}/void", VoidNumberAsync)
             .RequirePermission(Permission.Write)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 VoidNumberAsync,
                 "sequences",
                 "voidNumber",
@@ -73,9 +73,9 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
-            .MapPut("/v1/sequences/{name}/periods/{period}", ClosePeriodAsync)
-            .WithApiDocs(
-                ClosePeriodAsync,
+            .MapPut("/v1/sequences/{name}/periods/{period}", CloseOrReopenPeriodAsync)
+            .WithApiDocsAndValidation(
+                CloseOrReopenPeriodAsync,
                 "sequences",
                 "closePeriod",
                 "Closes a period, in which no number is given any more, or opens it again.",
@@ -87,9 +87,9 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
-            .MapPost("/v1/sequences/{name}/archive", ArchiveNumbersAsync)
-            .WithApiDocs(
-                ArchiveNumbersAsync,
+            .MapPost("/v1/sequences/{name}/archive", RemoveArchivedNumbersAsync)
+            .WithApiDocsAndValidation(
+                RemoveArchivedNumbersAsync,
                 "sequences",
                 "archiveNumbers",
                 "Removes numbers from the register that were read before and are kept elsewhere now. None goes when one was voided since.",
@@ -100,14 +100,20 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
             );
     }
 
-    private async Task ReadAsync(HttpContext context)
+    private async Task ReadRegisterAsync(HttpContext context)
     {
-        if (!SequenceEndpoints.TryGetName(context, out var name) || !TryParseQuery(context, out var query))
+        if (
+            !SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out var name)
+            || !TryParseQuery(context, out var query)
+        )
         {
             return;
         }
 
-        if (await frontEnd.ReadStateAsync(context, state => ReadPage(state, name, query, default)) is not { } first)
+        if (
+            await frontEnd.ReadStateOrWriteProblemAsync(context, state => ReadPage(state, name, query, default))
+            is not { } first
+        )
         {
             return;
         }
@@ -115,14 +121,14 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         if (first.Page is null)
         {
             CommandProblemFactory
-                .FromRegisterResult(CommandResult.FromStatus(first.Status), name, query.Number)
+                .FromRegisterResult(CommandResult.FromStatus(first.Status), name, query.FormattedNumberOrId)
                 .Write(context.Response);
             return;
         }
 
         context.Response.Headers[LogPositionHeader] = $"{first.Page.NextCursor.AsOfLogPosition}";
         var pages = new RegisterPageSource(first.Page, previous =>
-            frontEnd.ContinueReadAsync(context, state => ReadPage(state, name, query, previous.NextCursor))
+            frontEnd.ReadLocalStateOrAbortAsync(context, state => ReadPage(state, name, query, previous.NextCursor))
         );
         await (
             context.Request.Headers.Accept.ToString().Contains(CsvContentType, StringComparison.OrdinalIgnoreCase)
@@ -187,7 +193,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
 
             flush();
             if (
-                !await SlowClientGuard.TryFlushAsync(context, TimeProvider.System)
+                !await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, TimeProvider.System)
                 || await pages.ReadNextPage(page) is not { } next
             )
             {
@@ -207,8 +213,9 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     private async Task VoidNumberAsync(HttpContext context)
     {
         if (
-            SequenceEndpoints.TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync<VoidNumberCommand>(context, name, TryReadVoidNumberBody) is { } result
+            SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.SubmitOrWriteProblemAsync<VoidNumberCommand>(context, name, TryReadVoidNumberBody)
+                is { } result
         )
         {
             JsonResponse.Write(context.Response, writer =>
@@ -220,11 +227,11 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task ClosePeriodAsync(HttpContext context)
+    private async Task CloseOrReopenPeriodAsync(HttpContext context)
     {
         if (
-            SequenceEndpoints.TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync<ClosePeriodCommand>(
+            SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.SubmitOrWriteProblemAsync<ClosePeriodCommand>(
                 context,
                 name,
                 (
@@ -248,11 +255,12 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task ArchiveNumbersAsync(HttpContext context)
+    private async Task RemoveArchivedNumbersAsync(HttpContext context)
     {
         if (
-            SequenceEndpoints.TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync<ArchiveNumbersCommand>(context, name, TryReadArchiveBody) is { } result
+            SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.SubmitOrWriteProblemAsync<ArchiveNumbersCommand>(context, name, TryReadArchiveBody)
+                is { } result
         )
         {
             JsonResponse.Write(context.Response, writer => writer.WriteNumber("removed", result.LastIdOrOffset));
@@ -270,7 +278,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         var body = (number, reason);
         var isValid = JsonObjectReader.TryRead(json, ["number", "reason"], TryReadVoidNumberProperty, ref body);
         command = new VoidNumberCommand(name, body.number, body.reason);
-        return IsValid(
+        return CheckNoValidationError(
             isValid
                 ? command.Validate()
                 : "The body must be a JSON object with number, as it is printed or its id, and reason, a text.",
@@ -306,7 +314,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         bool? closed = null;
         var isValid = JsonObjectReader.TryRead(json, ["closed"], TryReadBooleanProperty, ref closed) && closed.HasValue;
         command = new ClosePeriodCommand(name, period, closed ?? true);
-        return IsValid(
+        return CheckNoValidationError(
             isValid ? command.Validate() : "The body must be a JSON object with closed, true or false.",
             out problem
         );
@@ -330,11 +338,11 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         out HttpProblem problem
     )
     {
-        command = new ArchiveNumbersCommand(name, "", MaxLogPosition: 0);
+        command = new ArchiveNumbersCommand(name, "", ArchivedUpToLogPosition: 0);
         var isValid =
             JsonObjectReader.TryRead(json, ["position", "period"], TryReadArchiveProperty, ref command)
-            && command.MaxLogPosition > 0;
-        return IsValid(
+            && command.ArchivedUpToLogPosition > 0;
+        return CheckNoValidationError(
             isValid
                 ? command.Validate()
                 : $"The body must be a JSON object with position, the {LogPositionHeader} of the register that was archived, and at most period, the only one that was.",
@@ -347,7 +355,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         if (index == 0)
         {
             var isInteger = JsonObjectReader.TryReadInteger(reader, out var position) && position > 0;
-            command = command with { MaxLogPosition = isInteger ? (ulong)position : 0 };
+            command = command with { ArchivedUpToLogPosition = isInteger ? (ulong)position : 0 };
             return isInteger;
         }
 
@@ -356,7 +364,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         return isText;
     }
 
-    private static bool IsValid(string? error, out HttpProblem problem)
+    private static bool CheckNoValidationError(string? error, out HttpProblem problem)
     {
         problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
@@ -365,7 +373,10 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
     private static bool TryParseQuery(HttpContext context, out RegisterQuery query)
     {
         var parameters = context.Request.Query;
-        query = new RegisterQuery(parameters["period"].ToString(), Number: parameters["number"].ToString());
+        query = new RegisterQuery(
+            parameters["period"].ToString(),
+            FormattedNumberOrId: parameters["number"].ToString()
+        );
         foreach (var (bound, isFrom) in new[] { ("from", true), ("to", false) })
         {
             var text = parameters[bound].ToString();
@@ -381,7 +392,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
             {
                 HttpProblem
                     .Invalid(
-                        $"{bound} is {InputText.Quote(text)}; allowed: an id such as 17, or a date such as 2026-12-31."
+                        $"{bound} is {ClientInputText.QuoteAndTruncate(text)}; allowed: an id such as 17, or a date such as 2026-12-31."
                     )
                     .Write(context.Response);
                 return false;

@@ -35,7 +35,7 @@ internal static class RegisterFormatter
             writer.WriteStartObject();
             writer.WriteString("period", period.Name);
             writer.WriteNumber("start", period.StartId);
-            writer.WriteNumber("last", period.LastId);
+            writer.WriteNumber("last", period.LastIssuedId);
             writer.WriteString("lastText", period.LastFormattedNumber);
             writer.WriteNumber("keptFrom", period.FirstRetainedId);
             writer.WriteNumber("voids", period.VoidedCount);

@@ -12,7 +12,7 @@ internal static class RequestBody
 {
     /// <summary>Of a route that holds its bodies to another limit than all others.</summary>
     /// <remarks>Kestrel has none there: it would cut off who sends more, before that one has read why.</remarks>
-    public static readonly DisableRequestSizeLimitAttribute DisableServerSizeLimit = new();
+    public static readonly DisableRequestSizeLimitAttribute NoKestrelSizeLimitMetadata = new();
 
     private const string NoBodyAllowedMessage = "This request takes no body. Send it without one.";
 
@@ -143,9 +143,18 @@ internal static class RequestBody
                 break;
             }
 
-            if (!isReserved && (request.ContentLength ?? read.Buffer.Length) > RequestMemoryLimiter.SmallBodyBytes)
+            if (
+                !isReserved
+                && (request.ContentLength ?? read.Buffer.Length) > RequestMemoryLimiter.MaxBytesWithoutReservation
+            )
             {
-                if (RequestMemoryLimiter.Reserve(request.HttpContext, request.ContentLength ?? maxBytes) is { } busy)
+                if (
+                    RequestMemoryLimiter.ReserveUntilRequestEnds(
+                        request.HttpContext,
+                        request.ContentLength ?? maxBytes
+                    ) is
+                    { } busy
+                )
                 {
                     return (default, busy);
                 }

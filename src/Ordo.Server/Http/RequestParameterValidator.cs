@@ -71,7 +71,7 @@ internal sealed class RequestParameterValidator
 
         return request.QueryString.HasValue && ValidateQuery(request.Query) is { } problem
             ? problem
-            : ValidateIdempotencyKey(request);
+            : RejectUnsupportedIdempotencyKey(request);
     }
 
     private HttpProblem? ValidateQuery(IQueryCollection query)
@@ -81,14 +81,14 @@ internal sealed class RequestParameterValidator
             if (!_allowedQueryParameters.Contains(name, StringComparer.OrdinalIgnoreCase)) // As routes look them up.
             {
                 return HttpProblem.Invalid(
-                    $"There is no query parameter {InputText.Quote(name)} here; allowed: {AllowedParametersText}."
+                    $"There is no query parameter {ClientInputText.QuoteAndTruncate(name)} here; allowed: {AllowedParametersText}."
                 );
             }
 
             if (values.Count > 1)
             {
                 return HttpProblem.Invalid(
-                    $"The query parameter {name} is given {values.Count} times: {string.Join(" and ", values.Select(InputText.Quote))}; allowed: {AllowedParametersText}."
+                    $"The query parameter {name} is given {values.Count} times: {string.Join(" and ", values.Select(ClientInputText.QuoteAndTruncate))}; allowed: {AllowedParametersText}."
                 );
             }
         }
@@ -96,7 +96,7 @@ internal sealed class RequestParameterValidator
         return null;
     }
 
-    private HttpProblem? ValidateIdempotencyKey(HttpRequest request) =>
+    private HttpProblem? RejectUnsupportedIdempotencyKey(HttpRequest request) =>
         _acceptsIdempotencyKey
         || HttpMethods.IsGet(request.Method)
         || HttpMethods.IsHead(request.Method)

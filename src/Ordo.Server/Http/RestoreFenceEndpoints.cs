@@ -16,13 +16,13 @@ internal sealed class RestoreFenceEndpoints(HttpFrontEnd frontEnd)
     private const string InvalidBodyMessage =
         "The body must be a JSON object with above, an id or an array of numbers as they are printed, or with advance, a number of ids to leave out; or with allowNew, true to allow the names or periods that the backup does not know; or with neverUsed, true if the sequence never issued a number; or {} to go on as the backup says.";
 
-    private static readonly string[] PropertyNames = ["above", "advance", "allowNew", "neverUsed"];
+    private static readonly string[] BodyPropertyNames = ["above", "advance", "allowNew", "neverUsed"];
 
     public void Map(IEndpointRouteBuilder routes)
     {
         routes
             .MapPost("/v1/sequences/{name}/release", ReleaseAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 ReleaseAsync,
                 "sequences",
                 "releaseSequence",
@@ -34,7 +34,7 @@ internal sealed class RestoreFenceEndpoints(HttpFrontEnd frontEnd)
             );
         routes
             .MapPost("/v1/cluster/release", ReleaseAllAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 ReleaseAllAsync,
                 "cluster",
                 "releaseSequences",
@@ -47,7 +47,7 @@ internal sealed class RestoreFenceEndpoints(HttpFrontEnd frontEnd)
 
     private async Task ReleaseAsync(HttpContext context)
     {
-        if (SequenceEndpoints.TryGetName(context, out var name))
+        if (SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
         {
             await ReleaseAsync(context, name);
         }
@@ -57,7 +57,7 @@ internal sealed class RestoreFenceEndpoints(HttpFrontEnd frontEnd)
 
     private async Task ReleaseAsync(HttpContext context, string name)
     {
-        if (await frontEnd.SubmitCommandAsync<ReleaseFenceCommand>(context, name, TryReadBody) is not null)
+        if (await frontEnd.SubmitOrWriteProblemAsync<ReleaseFenceCommand>(context, name, TryReadBody) is not null)
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }
@@ -72,7 +72,7 @@ internal sealed class RestoreFenceEndpoints(HttpFrontEnd frontEnd)
     {
         command = new ReleaseFenceCommand(name);
         var error =
-            json.IsEmpty || JsonObjectReader.TryRead(json, PropertyNames, TryReadProperty, ref command)
+            json.IsEmpty || JsonObjectReader.TryRead(json, BodyPropertyNames, TryReadProperty, ref command)
                 ? command.Validate()
                 : InvalidBodyMessage;
         problem = error is null ? default : HttpProblem.Invalid(error);

@@ -43,7 +43,10 @@ internal static class SequenceBodyParser
         var body = new SequenceRequestBody(Start: 1, Step: 1);
         var isValid = json.IsEmpty || JsonObjectReader.TryRead(json, CreatePropertyNames, TryReadProperty, ref body);
         command = body.ToCommand(name);
-        return IsValid(isValid ? body.Validate() ?? command.Validate() : InvalidCreateBodyMessage, out problem);
+        return CheckNoValidationError(
+            isValid ? body.Validate() ?? command.Validate() : InvalidCreateBodyMessage,
+            out problem
+        );
     }
 
     public static bool TryReadUpdateBody(
@@ -60,10 +63,10 @@ internal static class SequenceBodyParser
         command = body.Format is { } format
             ? new SetFormatCommand(name, format)
             : new SetKeyRetentionCommand(name, body.KeyRetentionMs ?? 0);
-        return IsValid(isValid ? command.Validate() : InvalidUpdateBodyMessage, out problem);
+        return CheckNoValidationError(isValid ? command.Validate() : InvalidUpdateBodyMessage, out problem);
     }
 
-    private static bool IsValid(string? error, out HttpProblem problem)
+    private static bool CheckNoValidationError(string? error, out HttpProblem problem)
     {
         problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;

@@ -32,7 +32,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
         var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence.");
         routes
             .MapGet("/v1/sequences", list.HandleAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 list.HandleAsync,
                 "sequences",
                 "listSequences",
@@ -53,7 +53,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             );
         routes
             .MapGet("/v1/sequences/{name}", GetAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 GetAsync,
                 "sequences",
                 "getSequence",
@@ -70,7 +70,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapPut("/v1/sequences/{name}", CreateAsync)
             .RequirePermission(Permission.Write)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 CreateAsync,
                 "sequences",
                 "createSequence",
@@ -84,7 +84,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             );
         routes
             .MapPatch("/v1/sequences/{name}", UpdateAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 UpdateAsync,
                 "sequences",
                 "updateSequence",
@@ -97,7 +97,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             );
         routes
             .MapDelete("/v1/sequences/{name}", RemoveAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 RemoveAsync,
                 "sequences",
                 "removeSequence",
@@ -111,15 +111,19 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
 
     private async Task GetAsync(HttpContext context)
     {
-        if (!TryGetName(context, out var name))
+        if (!TryGetRouteNameOrWriteProblem(context, out var name))
         {
             return;
         }
 
-        WriteResponse(context, name, await frontEnd.ReadStateAsync(context, state => FindSequence(state, name)));
+        WriteResponse(
+            context,
+            name,
+            await frontEnd.ReadStateOrWriteProblemAsync(context, state => FindSequence(state, name))
+        );
     }
 
-    private static void WriteResponse(HttpContext context, string name, SequenceLookup? found)
+    private static void WriteResponse(HttpContext context, string name, SequenceLookupResult? found)
     {
         if (found is { Exists: false })
         {
@@ -131,10 +135,10 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private static SequenceLookup FindSequence(OrdoState state, string name) =>
+    private static SequenceLookupResult FindSequence(OrdoState state, string name) =>
         new(state.Sequences.TryGet(name, out var sequence), sequence, state.Registers.DescribeRegister(name));
 
-    private static void WriteProperties(Utf8JsonWriter writer, SequenceLookup found)
+    private static void WriteProperties(Utf8JsonWriter writer, SequenceLookupResult found)
     {
         WriteProperties(
             writer,
@@ -152,8 +156,8 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
     private async Task CreateAsync(HttpContext context)
     {
         if (
-            TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync<Command>(context, name, SequenceBodyParser.TryReadCreateBody)
+            TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.SubmitOrWriteProblemAsync<Command>(context, name, SequenceBodyParser.TryReadCreateBody)
                 is { } result
         )
         {
@@ -175,7 +179,7 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
             ); // Which has it by now.
             JsonResponse.Write(context.Response, writer =>
             {
-                WriteProperties(writer, new SequenceLookup(Exists: true, view, register.Value));
+                WriteProperties(writer, new SequenceLookupResult(Exists: true, view, register.Value));
                 if (result.FirstIdOrOffset > 0)
                 {
                     writer.WriteNumber("removedNext", result.FirstIdOrOffset);
@@ -187,28 +191,32 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
     private async Task UpdateAsync(HttpContext context)
     {
         if (
-            TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync<Command>(context, name, SequenceBodyParser.TryReadUpdateBody)
+            TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.SubmitOrWriteProblemAsync<Command>(context, name, SequenceBodyParser.TryReadUpdateBody)
                 is not null
         )
         {
-            WriteResponse(context, name, await frontEnd.ContinueReadAsync(context, state => FindSequence(state, name))); // This member's own state has the change.
+            WriteResponse(
+                context,
+                name,
+                await frontEnd.ReadLocalStateOrAbortAsync(context, state => FindSequence(state, name))
+            ); // This member's own state has the change.
         }
     }
 
     private async Task RemoveAsync(HttpContext context)
     {
-        if (TryGetName(context, out var name))
+        if (TryGetRouteNameOrWriteProblem(context, out var name))
         {
-            await frontEnd.SubmitWithoutBodyAsync(context, new RemoveSequenceCommand(name));
+            await frontEnd.SubmitAndRespondNoContentAsync(context, new RemoveSequenceCommand(name));
         }
     }
 
     /// <summary>The name in the path; false when it cannot be one, and then the problem is written.</summary>
-    internal static bool TryGetName(HttpContext context, out string name, string kind = "sequence")
+    internal static bool TryGetRouteNameOrWriteProblem(HttpContext context, out string name, string kind = "sequence")
     {
         name = (string)context.Request.RouteValues["name"]!;
-        if (SequenceName.Validate(name, kind) is not { } error)
+        if (ResourceNameRules.Validate(name, kind) is not { } error)
         {
             return true;
         }
@@ -225,5 +233,5 @@ internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
         writer.WriteNumber("keyRetentionMs", keyRetentionMs);
     }
 
-    private sealed record SequenceLookup(bool Exists, SequenceState Sequence, RegisterDescription? Register);
+    private sealed record SequenceLookupResult(bool Exists, SequenceState Sequence, RegisterDescription? Register);
 }

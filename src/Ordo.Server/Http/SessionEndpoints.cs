@@ -18,7 +18,7 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapPost("/v1/sessions", OpenAsync)
             .RequirePermission(Permission.None)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 OpenAsync,
                 "sessions",
                 "openSession",
@@ -29,7 +29,7 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapDelete("/v1/sessions/{id}", CloseAsync)
             .RequirePermission(Permission.None)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 CloseAsync,
                 "sessions",
                 "closeSession",
@@ -42,11 +42,13 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
 
     private async Task OpenAsync(HttpContext context)
     {
-        if (await RequestBody.ValidateEmptyAsync(context.Request, frontEnd.MaxBodyBytes) is { } rejection)
+        if (await RequestBody.ValidateEmptyAsync(context.Request, frontEnd.MaxRequestBodyBytes) is { } rejection)
         {
             rejection.Write(context.Response);
         }
-        else if (await frontEnd.SubmitCommandAsync(context, new OpenSessionCommand(), session: null) is { } result)
+        else if (
+            await frontEnd.SubmitOrWriteProblemAsync(context, new OpenSessionCommand(), session: null) is { } result
+        )
         {
             context.Response.StatusCode = StatusCodes.Status201Created;
             context.Response.Headers.Location = $"/v1/sessions/{result.SessionId}";
@@ -60,14 +62,16 @@ internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
         if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) || id == 0)
         {
             HttpProblem
-                .Invalid($"The session is {InputText.Quote(text)}; allowed: a whole number from 1 on.")
+                .Invalid($"The session is {ClientInputText.QuoteAndTruncate(text)}; allowed: a whole number from 1 on.")
                 .Write(context.Response);
         }
-        else if (await RequestBody.ValidateEmptyAsync(context.Request, frontEnd.MaxBodyBytes) is { } rejection)
+        else if (await RequestBody.ValidateEmptyAsync(context.Request, frontEnd.MaxRequestBodyBytes) is { } rejection)
         {
             rejection.Write(context.Response);
         }
-        else if (await frontEnd.SubmitCommandAsync(context, new CloseSessionCommand(id), session: null) is not null)
+        else if (
+            await frontEnd.SubmitOrWriteProblemAsync(context, new CloseSessionCommand(id), session: null) is not null
+        )
         {
             context.Response.StatusCode = StatusCodes.Status204NoContent;
         }

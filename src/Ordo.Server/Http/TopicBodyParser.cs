@@ -15,7 +15,7 @@ internal static class TopicBodyParser
         "The body must be a JSON object with next, a cursor or an offset, and nothing else.";
 
     private static readonly string[] RetentionPropertyNames = ["maxMessages", "maxBytes", "maxAgeMs", "onlyCovered"];
-    private static readonly string[] ConsumerPropertyNames = ["next"];
+    private static readonly string[] ConsumerOffsetPropertyNames = ["next"];
 
     /// <summary>An empty body stands for an empty object.</summary>
     public static bool TryReadCreateBody(
@@ -35,7 +35,7 @@ internal static class TopicBodyParser
         {
             TopicCursor? next = null;
             var isValid =
-                JsonObjectReader.TryRead(json, ConsumerPropertyNames, TryReadNextCursorProperty, ref next)
+                JsonObjectReader.TryRead(json, ConsumerOffsetPropertyNames, TryReadNextCursorProperty, ref next)
                 && next.HasValue;
             command = new SetConsumerOffsetCommand(
                 name,
@@ -44,7 +44,7 @@ internal static class TopicBodyParser
                 AllowRewind: true,
                 next?.TopicId ?? 0
             );
-            return IsValid(
+            return CheckNoValidationError(
                 isValid
                     ? TopicRules.ValidateOffset(command.NextOffset) ?? command.Validate()
                     : InvalidConsumerBodyMessage,
@@ -61,8 +61,9 @@ internal static class TopicBodyParser
     {
         command = defaults;
         var isValid =
-            json.IsEmpty || JsonObjectReader.TryRead(json, RetentionPropertyNames, TryReadProperty, ref command);
-        return IsValid(isValid ? command.Validate() : InvalidRetentionBodyMessage, out problem);
+            json.IsEmpty
+            || JsonObjectReader.TryRead(json, RetentionPropertyNames, TryReadRetentionProperty, ref command);
+        return CheckNoValidationError(isValid ? command.Validate() : InvalidRetentionBodyMessage, out problem);
     }
 
     private static bool TryReadNextCursorProperty(int index, in Utf8JsonReader reader, ref TopicCursor? next)
@@ -81,13 +82,13 @@ internal static class TopicBodyParser
         return next.HasValue;
     }
 
-    private static bool IsValid(string? error, out HttpProblem problem)
+    private static bool CheckNoValidationError(string? error, out HttpProblem problem)
     {
         problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;
     }
 
-    private static bool TryReadProperty(int index, in Utf8JsonReader reader, ref SetTopicCommand command)
+    private static bool TryReadRetentionProperty(int index, in Utf8JsonReader reader, ref SetTopicCommand command)
     {
         if (index == 3)
         {

@@ -26,7 +26,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The topic.");
         routes
             .MapGet("/v1/topics", list.HandleAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 list.HandleAsync,
                 "topics",
                 "listTopics",
@@ -47,7 +47,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             );
         routes
             .MapGet("/v1/topics/{name}", GetAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 GetAsync,
                 "topics",
                 "getTopic",
@@ -61,16 +61,19 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 ),
                 ApiDocs.ProblemResponses(400, 404, 503)
             );
-        MapWriteEndpoints(routes, name);
+        MapCreateUpdateRemoveEndpoints(routes, name);
         MapConsumerEndpoints(routes, name);
     }
 
-    private void MapWriteEndpoints(IEndpointRouteBuilder routes, Action<Microsoft.OpenApi.OpenApiOperation> name)
+    private void MapCreateUpdateRemoveEndpoints(
+        IEndpointRouteBuilder routes,
+        Action<Microsoft.OpenApi.OpenApiOperation> name
+    )
     {
         routes
             .MapPut("/v1/topics/{name}", CreateAsync)
             .RequirePermission(Permission.Write)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 CreateAsync,
                 "topics",
                 "createTopic",
@@ -83,9 +86,9 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
-            .MapPatch("/v1/topics/{name}", UpdateAsync)
-            .WithApiDocs(
-                UpdateAsync,
+            .MapPatch("/v1/topics/{name}", UpdateRetentionAsync)
+            .WithApiDocsAndValidation(
+                UpdateRetentionAsync,
                 "topics",
                 "updateTopic",
                 "Gives a topic other limits, which may let messages go at once. What is left out stays as it is.",
@@ -97,7 +100,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             );
         routes
             .MapDelete("/v1/topics/{name}", RemoveAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 RemoveAsync,
                 "topics",
                 "removeTopic",
@@ -115,7 +118,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         routes
             .MapPut("/v1/topics/{name}/readers/{reader}", SetConsumerOffsetAsync)
             .RequirePermission(Permission.Read)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 SetConsumerOffsetAsync,
                 "topics",
                 "setConsumerOffset",
@@ -123,14 +126,14 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
                 name,
                 consumer,
                 ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeRequestBody(OpenApiSchemas.MoveConsumerRequest),
+                ApiDocs.DescribeRequestBody(OpenApiSchemas.SetConsumerOffsetRequest),
                 ApiDocs.DescribeResponse(204, "It was moved."),
                 ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
             );
         routes
             .MapDelete("/v1/topics/{name}/readers/{reader}", RemoveConsumerAsync)
             .RequirePermission(Permission.Read)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 RemoveConsumerAsync,
                 "topics",
                 "removeConsumer",
@@ -144,14 +147,17 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     }
 
     /// <summary>The name in the path; false when it cannot be one, and then the problem is written.</summary>
-    internal static bool TryGetName(HttpContext context, out string name) =>
-        SequenceEndpoints.TryGetName(context, out name, "topic");
+    internal static bool TryGetRouteNameOrWriteProblem(HttpContext context, out string name) =>
+        SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out name, "topic");
 
     private async Task GetAsync(HttpContext context)
     {
         if (
-            TryGetName(context, out var name)
-            && await frontEnd.ReadStateAsync(context, state => new TopicLookup(state.Topics.Find(name))) is { } found
+            TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.ReadStateOrWriteProblemAsync(context, state => new TopicLookupResult(
+                state.Topics.Find(name)
+            ))
+                is { } found
         )
         {
             WriteResponse(context.Response, name, found);
@@ -161,8 +167,12 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     private async Task CreateAsync(HttpContext context)
     {
         if (
-            TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync<SetTopicCommand>(context, name, TopicBodyParser.TryReadCreateBody)
+            TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.SubmitOrWriteProblemAsync<SetTopicCommand>(
+                context,
+                name,
+                TopicBodyParser.TryReadCreateBody
+            )
                 is { } result
         )
         {
@@ -174,11 +184,13 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         }
     }
 
-    private async Task UpdateAsync(HttpContext context)
+    private async Task UpdateRetentionAsync(HttpContext context)
     {
         if (
-            !TryGetName(context, out var name)
-            || await frontEnd.ReadStateAsync(context, state => new TopicLookup(state.Topics.Find(name)))
+            !TryGetRouteNameOrWriteProblem(context, out var name)
+            || await frontEnd.ReadStateOrWriteProblemAsync(context, state => new TopicLookupResult(
+                state.Topics.Find(name)
+            ))
                 is not { } found
         )
         {
@@ -190,7 +202,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
             CommandProblemFactory.UnknownTopic(name).Write(context.Response);
         }
         else if (
-            await frontEnd.SubmitCommandAsync(context, name, TopicBodyParser.CreateUpdateParser(topic.Retention))
+            await frontEnd.SubmitOrWriteProblemAsync(context, name, TopicBodyParser.CreateUpdateParser(topic.Retention))
             is not null
         )
         {
@@ -200,17 +212,17 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
 
     private async Task RemoveAsync(HttpContext context)
     {
-        if (TryGetName(context, out var name))
+        if (TryGetRouteNameOrWriteProblem(context, out var name))
         {
-            await frontEnd.SubmitWithoutBodyAsync(context, new RemoveTopicCommand(name));
+            await frontEnd.SubmitAndRespondNoContentAsync(context, new RemoveTopicCommand(name));
         }
     }
 
     private async Task SetConsumerOffsetAsync(HttpContext context)
     {
         if (
-            TryGetName(context, out var name)
-            && await frontEnd.SubmitCommandAsync(
+            TryGetRouteNameOrWriteProblem(context, out var name)
+            && await frontEnd.SubmitOrWriteProblemAsync(
                 context,
                 name,
                 TopicBodyParser.CreateConsumerOffsetParser(GetConsumerName(context))
@@ -223,7 +235,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     }
 
     private Task RemoveConsumerAsync(HttpContext context) =>
-        frontEnd.SubmitWithoutBodyAsync(
+        frontEnd.SubmitAndRespondNoContentAsync(
             context,
             new SetConsumerOffsetCommand(
                 (string)context.Request.RouteValues["name"]!,
@@ -239,13 +251,18 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     /// </summary>
     private async Task WriteCurrentTopicAsync(HttpContext context, string name)
     {
-        if (await frontEnd.ContinueReadAsync(context, state => new TopicLookup(state.Topics.Find(name))) is { } found)
+        if (
+            await frontEnd.ReadLocalStateOrAbortAsync(context, state => new TopicLookupResult(
+                state.Topics.Find(name)
+            )) is
+            { } found
+        )
         {
             WriteResponse(context.Response, name, found);
         }
     }
 
-    private static void WriteResponse(HttpResponse response, string name, TopicLookup found)
+    private static void WriteResponse(HttpResponse response, string name, TopicLookupResult found)
     {
         if (found.Topic is { } topic)
         {
@@ -261,7 +278,7 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
     {
         writer.WriteString("name", topic.Name);
         writer.WriteNumber("id", topic.Id);
-        writer.WriteNumber("first", topic.FirstOffset);
+        writer.WriteNumber("first", topic.FirstRetainedOffset);
         writer.WriteNumber("last", topic.LastOffset);
         writer.WriteNumber("bytes", topic.SizeBytes);
         writer.WriteStartObject("limits");
@@ -280,5 +297,5 @@ internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
         writer.WriteEndObject();
     }
 
-    private sealed record TopicLookup(TopicDescription? Topic);
+    private sealed record TopicLookupResult(TopicDescription? Topic);
 }

@@ -12,12 +12,12 @@ namespace Ordo.Server.Http;
 /// </summary>
 internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
 {
-    private static readonly string[] PropertyNames = ["to"];
+    private static readonly string[] BodyPropertyNames = ["to"];
 
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapPost("/v1/cluster/transfer-leader", HandleAsync)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 HandleAsync,
                 "cluster",
                 "transferLeader",
@@ -46,12 +46,17 @@ internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
     private async Task HandleAsync(HttpContext context)
     {
         long? target = null;
-        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxBodyBytes);
+        var (json, rejection) = await RequestBody.ReadJsonAsync(context.Request, frontEnd.MaxRequestBodyBytes);
         var members = (await frontEnd.MemberHost.GetClusterStatusAsync()).Members.Select(member => member.Id).ToList();
         var problem = rejection
             ?? (
                 json.IsEmpty
-                || JsonObjectReader.TryRead(json, PropertyNames, JsonObjectReader.TryReadIntegerProperty, ref target)
+                || JsonObjectReader.TryRead(
+                    json,
+                    BodyPropertyNames,
+                    JsonObjectReader.TryReadIntegerProperty,
+                    ref target
+                )
                     ? (HttpProblem?)null
                     : HttpProblem.Invalid("""The body is {"to":2}, or {} for whoever suits best.""")
             )
@@ -60,7 +65,9 @@ internal sealed class TransferLeaderEndpoint(HttpFrontEnd frontEnd)
                     ? (HttpProblem?)null
                     : HttpProblem.Invalid($"There is no member {target}; the cluster has {string.Join(", ", members)}.")
             );
-        problem ??= await Caller.FromHttpContext(context).AuthorizeAsync(Permission.Admin, "", frontEnd.RequestTimeout);
+        problem ??= await Caller
+            .FromHttpContext(context)
+            .CatchUpAndCheckPermissionAsync(Permission.Admin, "", frontEnd.RequestTimeout);
         var leader = problem is null ? await frontEnd.MemberHost.TransferLeaderAsync((int?)target) : null;
         if ((problem ?? GetTransferProblem((int?)target, frontEnd.MemberHost.Id, leader)) is { } error)
         {

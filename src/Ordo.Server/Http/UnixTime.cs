@@ -12,7 +12,7 @@ internal static class UnixTime
     /// A key that would expire after the year 9999 says the end of it: no date can be written beyond.
     /// </summary>
     public static DateTime ToUtc(long unixMs) =>
-        DateTime.UnixEpoch.AddMilliseconds(Math.Min(unixMs, CommandCodec.MaxTimeMs));
+        DateTime.UnixEpoch.AddMilliseconds(Math.Min(unixMs, CommandCodec.MaxUnixTimeMs));
 
     public static string ToIsoString(long unixMs) =>
         ToUtc(unixMs).ToString(IsoFormatPattern, CultureInfo.InvariantCulture);

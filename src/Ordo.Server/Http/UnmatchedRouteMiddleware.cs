@@ -45,11 +45,11 @@ internal static class UnmatchedRouteMiddleware
         new HttpProblem(
             response.StatusCode,
             isMethodNotAllowed ? "method-not-allowed" : "path-not-found",
-            FormatDetail(context.Request, response, isMethodNotAllowed)
+            FormatProblemDetail(context.Request, response, isMethodNotAllowed)
         ).Write(response);
     }
 
-    private static string FormatDetail(HttpRequest request, HttpResponse response, bool isMethodNotAllowed) =>
+    private static string FormatProblemDetail(HttpRequest request, HttpResponse response, bool isMethodNotAllowed) =>
         (request.Path.HasValue, isMethodNotAllowed) switch
         {
             (false, _) => $"{request.Method} is not served without a path. {OpenApiHint}", // CONNECT.

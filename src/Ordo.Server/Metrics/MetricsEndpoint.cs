@@ -20,7 +20,7 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
         routes
             .MapGet("/metrics", endpoint.HandleAsync)
             .RequirePermission(Permission.None)
-            .WithApiDocs(
+            .WithApiDocsAndValidation(
                 endpoint.HandleAsync,
                 "metrics",
                 "getMetrics",

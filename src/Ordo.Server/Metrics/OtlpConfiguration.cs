@@ -10,7 +10,7 @@ namespace Ordo.Server.Metrics;
 /// headers, intervals, sampling) the library reads from such variables itself.</remarks>
 internal static class OtlpConfiguration
 {
-    private const string VariablePrefix = "OTEL_";
+    private const string EnvironmentVariablePrefix = "OTEL_";
     private const string EndpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
     private const string SdkDisabledVariable = "OTEL_SDK_DISABLED";
 
@@ -28,7 +28,8 @@ internal static class OtlpConfiguration
             .Build()
             .AsEnumerable()
             .Where(variable =>
-                variable.Key.StartsWith(VariablePrefix, StringComparison.Ordinal) && variable.Key != EndpointVariable
+                variable.Key.StartsWith(EnvironmentVariablePrefix, StringComparison.Ordinal)
+                && variable.Key != EndpointVariable
             );
         configuration.AddInMemoryCollection([.. variables, new(EndpointVariable, endpoint)]);
     }
@@ -39,7 +40,7 @@ internal static class OtlpConfiguration
             .AddService(
                 "ordo",
                 serviceVersion: ProductVersion.InformationalVersion,
-                serviceInstanceId: $"{KestrelSetup.FormatHost(options.Self)}:{options.Self.ApiPort}"
+                serviceInstanceId: $"{KestrelSetup.FormatHost(options.SelfMemberEntry)}:{options.SelfMemberEntry.ApiPort}"
             )
             .AddEnvironmentVariableDetector();
 }

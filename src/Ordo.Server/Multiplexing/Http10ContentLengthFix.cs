@@ -12,7 +12,7 @@ namespace Ordo.Server.Multiplexing;
 internal static class Http10ContentLengthFix
 {
     private const string RequestLineSuffix = " HTTP/1.0\r\n";
-    private const string HeaderTerminator = "\r\n\r\n";
+    private const string EndOfHeadersMarker = "\r\n\r\n";
 
     /// <exception cref="ConnectionResetException">The client is gone.</exception>
     public static void Apply(ConnectionContext connection)
@@ -43,7 +43,7 @@ internal static class Http10ContentLengthFix
         return
             text[..headersStart].EndsWith(RequestLineSuffix, StringComparison.Ordinal)
             && (text.StartsWith("POST ", StringComparison.Ordinal) || text.StartsWith("PUT ", StringComparison.Ordinal))
-            && text.IndexOf(HeaderTerminator, StringComparison.Ordinal) == text.Length - HeaderTerminator.Length
+            && text.IndexOf(EndOfHeadersMarker, StringComparison.Ordinal) == text.Length - EndOfHeadersMarker.Length
             && !text.Contains("\nContent-Length:", StringComparison.OrdinalIgnoreCase)
             && !text.Contains("\nTransfer-Encoding:", StringComparison.OrdinalIgnoreCase)
             ? Encoding.Latin1.GetBytes(text.Insert(headersStart, "Content-Length: 0\r\nConnection: close\r\n"))

@@ -5,7 +5,7 @@ namespace Ordo.Server.Multiplexing;
 /// <summary>What the first bytes of a connection say about its protocol.</summary>
 internal enum DetectedProtocol
 {
-    Unknown, // All bytes so far are the beginning of HTTP/2's preface; there are too few to tell.
+    Undetermined, // All bytes so far are the beginning of HTTP/2's preface; there are too few to tell.
     Http1, // Anything that is not HTTP/2's preface: a request of HTTP/1.1, or bytes that HTTP/1.1 answers with a 400.
     Http2,
 }
@@ -32,6 +32,6 @@ internal static class Http2Preface
             preface = preface[count..];
         }
 
-        return preface.IsEmpty ? DetectedProtocol.Http2 : DetectedProtocol.Unknown;
+        return preface.IsEmpty ? DetectedProtocol.Http2 : DetectedProtocol.Undetermined;
     }
 }

@@ -15,12 +15,12 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
 {
     private readonly ProtocolDetector _protocolDetector = new(pendingLimiter, time);
 
-    public long DetectionTimeoutCount => _protocolDetector.TimedOutCount;
+    public long ProtocolDetectionTimeoutCount => _protocolDetector.TimedOutCount;
 
     /// <summary>What Kestrel needs among its services for <see cref="Listen"/>.</summary>
     public static void AddServices(IServiceCollection services) =>
         services
-            .AddSingleton<IConnectionListenerFactory, Http2HandoffEndPoint.ListenerFactory>()
+            .AddSingleton<IConnectionListenerFactory, ConnectionHandoffEndPoint.ListenerFactory>()
             .AddSingleton<IConnectionListenerFactory, ConnectionLimitedEndPoint.ListenerFactory>();
 
     /// <summary>Listens at an address for both protocols; without <paramref name="tls"/>, in cleartext.</summary>
@@ -43,7 +43,7 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
 
     private void ListenCleartext(KestrelServerOptions kestrel, ConnectionLimitedEndPoint port)
     {
-        var handoff = new Http2HandoffEndPoint(port);
+        var handoff = new ConnectionHandoffEndPoint(port);
         kestrel.Listen(handoff, listen => listen.Protocols = HttpProtocols.Http2);
         kestrel.Listen(port, listen =>
         {
@@ -55,13 +55,13 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
     private async Task DispatchByProtocolAsync(
         ConnectionContext connection,
         ConnectionDelegate http1,
-        Http2HandoffEndPoint http2
+        ConnectionHandoffEndPoint http2
     )
     {
         var protocol = await _protocolDetector.DetectAsync(connection);
         if (protocol is DetectedProtocol.Http2)
         {
-            await http2.HandOffAsync(connection);
+            await http2.HandOffAndWaitForCloseAsync(connection);
         }
         else if (protocol is DetectedProtocol.Http1)
         {

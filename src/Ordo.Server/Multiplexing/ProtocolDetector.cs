@@ -20,7 +20,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
     public long TimedOutCount => Interlocked.Read(ref _timedOutCount);
 
     /// <summary>
-    /// The protocol of a connection; <see cref="DetectedProtocol.Unknown"/> for one that is to be closed.
+    /// The protocol of a connection; <see cref="DetectedProtocol.Undetermined"/> for one that is to be closed.
     /// </summary>
     public async ValueTask<DetectedProtocol> DetectAsync(ConnectionContext connection)
     {
@@ -28,12 +28,14 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
         {
             var protocol = connection.Transport.Input.TryRead(out var read)
                 ? PeekProtocol(connection.Transport.Input, read)
-                : DetectedProtocol.Unknown;
-            return protocol is DetectedProtocol.Unknown ? await DetectWithinPendingLimitAsync(connection) : protocol;
+                : DetectedProtocol.Undetermined;
+            return protocol is DetectedProtocol.Undetermined
+                ? await DetectWithinPendingLimitAsync(connection)
+                : protocol;
         }
         catch (Exception exception) when (exception is ConnectionResetException or ConnectionAbortedException)
         {
-            return DetectedProtocol.Unknown; // Nobody is left to answer.
+            return DetectedProtocol.Undetermined; // Nobody is left to answer.
         }
     }
 
@@ -72,8 +74,8 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
         try
         {
             return limiter.TryAcquireSlot()
-                ? await WaitForFirstBytesAsync(connection, timeoutSource)
-                : DetectedProtocol.Unknown;
+                ? await WaitForBytesAndDetectAsync(connection, timeoutSource)
+                : DetectedProtocol.Undetermined;
         }
         finally
         {
@@ -81,7 +83,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
         }
     }
 
-    private async ValueTask<DetectedProtocol> WaitForFirstBytesAsync(
+    private async ValueTask<DetectedProtocol> WaitForBytesAndDetectAsync(
         ConnectionContext connection,
         CancellationTokenSource timeoutSource
     )
@@ -98,7 +100,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
             {
                 var read = await connection.Transport.Input.ReadAsync(timeoutSource.Token);
                 var protocol = PeekProtocol(connection.Transport.Input, read);
-                if (protocol is not DetectedProtocol.Unknown || read.IsCompleted)
+                if (protocol is not DetectedProtocol.Undetermined || read.IsCompleted)
                 {
                     return protocol;
                 }
@@ -107,7 +109,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
         catch (OperationCanceledException) when (timeoutSource.IsCancellationRequested)
         {
             Interlocked.Add(ref _timedOutCount, stopping.IsCancellationRequested ? 0 : 1);
-            return DetectedProtocol.Unknown;
+            return DetectedProtocol.Undetermined;
         }
     }
 
@@ -115,7 +117,10 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
     private static DetectedProtocol PeekProtocol(PipeReader input, ReadResult read)
     {
         var protocol = Http2Preface.DetectProtocol(read.Buffer);
-        input.AdvanceTo(read.Buffer.Start, protocol is DetectedProtocol.Unknown ? read.Buffer.End : read.Buffer.Start);
+        input.AdvanceTo(
+            read.Buffer.Start,
+            protocol is DetectedProtocol.Undetermined ? read.Buffer.End : read.Buffer.Start
+        );
         return protocol;
     }
 }

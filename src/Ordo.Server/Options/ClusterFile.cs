@@ -29,7 +29,7 @@ internal sealed class ClusterFile
 
     internal const string MembersSettingKey = "cluster:members";
 
-    private const int PortsPerMember = 10;
+    private const int PortRangeSizePerMember = 10;
     private const int PeerPortOffset = 2; // + 1 is kept for the ZooKeeper face.
     private const int MaxPort = 65_535;
     private static readonly string[] MemberSettingKeys = ["id", "address", "apiPort", "peerPort", "data"];
@@ -52,7 +52,7 @@ internal sealed class ClusterFile
             throw new ConfigurationException($"The number of members is {memberCount}; allowed: 1 to {MaxMembers}.");
         }
 
-        var maxBasePort = MaxPort - (PortsPerMember * (memberCount + 1));
+        var maxBasePort = MaxPort - (PortRangeSizePerMember * (memberCount + 1));
         if (basePort < 1 || basePort > maxBasePort)
         {
             throw new ConfigurationException(
@@ -66,8 +66,8 @@ internal sealed class ClusterFile
             new(
                 id,
                 address,
-                basePort + (PortsPerMember * id),
-                basePort + (PortsPerMember * id) + PeerPortOffset,
+                basePort + (PortRangeSizePerMember * id),
+                basePort + (PortRangeSizePerMember * id) + PeerPortOffset,
                 $"member-{id}"
             );
     }
@@ -76,7 +76,7 @@ internal sealed class ClusterFile
     /// <exception cref="ConfigurationException">
     /// The file is missing or no JSON, or a member's value is not allowed.
     /// </exception>
-    public static ClusterFile Load(string path) => ServerConfiguration.ReadFile(path).ClusterFile;
+    public static ClusterFile Load(string path) => ServerConfiguration.ReadFileWithoutOverrides(path).ClusterFile;
 
     /// <summary>Writes the file whole: a crash leaves either the old one or this one.</summary>
     /// <remarks>On return its bytes are on the disk; its name is when the caller has flushed the directory.</remarks>
@@ -94,7 +94,7 @@ internal sealed class ClusterFile
                 {
                     cluster = new { name = Guid.NewGuid(), members = Members },
                     backend = "etcd",
-                    etcd = new { servers = etcdServers, prefix = new EtcdOptions([]).KeyPrefix },
+                    etcd = new { servers = etcdServers, prefix = new EtcdBackendOptions([]).KeyPrefix },
                 }; // The name makes its id.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
@@ -119,7 +119,7 @@ internal sealed class ClusterFile
         );
 
     /// <summary>The peer port of a member that is given none.</summary>
-    internal static int GetDefaultPeerPort(int id) => DefaultBasePort + (PortsPerMember * id) + PeerPortOffset;
+    internal static int GetDefaultPeerPort(int id) => DefaultBasePort + (PortRangeSizePerMember * id) + PeerPortOffset;
 
     internal static ClusterFile From(IConfiguration values, SettingErrorFactory createError) =>
         From(
@@ -204,14 +204,14 @@ internal sealed class ClusterFile
         int ReadNumber(string key, int min, int max, string allowed) =>
             int.TryParse(member.GetValue(key), out var value) && value >= min && value <= max
                 ? value
-                : throw createError($"{member.KeyPrefix}:{key}", member.GetValue(key), allowed);
+                : throw createError($"{member.SettingKeyPrefix}:{key}", member.GetValue(key), allowed);
 
         string ReadText(string key, string allowed) =>
             member.GetValue(key) is { } value && !string.IsNullOrWhiteSpace(value)
                 ? value
-                : throw createError($"{member.KeyPrefix}:{key}", member.GetValue(key), allowed);
+                : throw createError($"{member.SettingKeyPrefix}:{key}", member.GetValue(key), allowed);
     }
 
     /// <summary>The values of a member as they were written, by their keys, and where they stand.</summary>
-    internal sealed record UnparsedMember(string KeyPrefix, Func<string, string?> GetValue);
+    internal sealed record UnparsedMember(string SettingKeyPrefix, Func<string, string?> GetValue);
 }

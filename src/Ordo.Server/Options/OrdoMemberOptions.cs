@@ -105,13 +105,13 @@ public sealed record OrdoMemberOptions : MemberSettings
     internal TlsFilePaths TlsFiles { get; set; } = new("", "", "");
 
     /// <summary>What those files hold; null without TLS, and until the member starts.</summary>
-    internal ServerCertificate? Certificate { get; set; }
+    internal ReloadingCertificateProvider? Certificate { get; set; }
 
     /// <summary>The token of the first admin of a new cluster; empty for none.</summary>
     internal string FirstAdminToken { get; set; } = "";
 
     /// <summary>Whether a new cluster may listen to others without TLS and users.</summary>
-    internal bool AllowsInsecure { get; set; }
+    internal bool AllowsInsecureBootstrap { get; set; }
 
     /// <summary>Where a collector of OpenTelemetry takes metrics and traces; empty for none.</summary>
     internal string OtlpEndpoint { get; set; } = "";
@@ -119,7 +119,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <summary>The log backend: <c>raft</c> or <c>etcd</c>.</summary>
     internal string LogBackendName { get; set; } = "raft";
 
-    internal EtcdOptions EtcdOptions { get; set; } = new([]);
+    internal EtcdBackendOptions EtcdOptions { get; set; } = new([]);
 
     /// <summary>Whether an etcd on another machine may be reached without TLS although credentials are set.</summary>
     internal bool AllowsInsecureEtcd { get; set; }
@@ -129,15 +129,15 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <summary>
     /// What leads the name of a setting in messages: <c>--</c> for <c>ordo serve</c>, <c>Ordo:</c> for a program.
     /// </summary>
-    internal string SettingPrefix { get; init; } = "--";
+    internal string SettingNamePrefixInMessages { get; init; } = "--";
 
-    internal ClusterFileMember Self => Members.Single(member => member.Id == MemberId);
+    internal ClusterFileMember SelfMemberEntry => Members.Single(member => member.Id == MemberId);
 }
 
 /// <summary>Where a member's certificate is; empty texts are none.</summary>
 /// <param name="CertificatePath">A file in PEM: the certificate, and behind it those between it and its root.</param>
-/// <param name="KeyPath">A file in PEM: its private key, without a password.</param>
+/// <param name="PrivateKeyPath">A file in PEM: its private key, without a password.</param>
 /// <param name="CaPath">
 /// A file in PEM: the roots of the authority that certifies members and clients; empty for none.
 /// </param>
-internal sealed record TlsFilePaths(string CertificatePath, string KeyPath, string CaPath);
+internal sealed record TlsFilePaths(string CertificatePath, string PrivateKeyPath, string CaPath);

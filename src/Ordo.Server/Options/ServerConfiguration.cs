@@ -27,7 +27,12 @@ internal sealed class ServerConfiguration
     {
         (_configurationRoot, _filePath) = (root, path);
         RejectUnknownKeys();
-        Settings.BindToOptions(root, Settings.All, new OrdoMemberOptions(), CreateSettingError);
+        SettingDefinitions.BindToOptions(
+            root,
+            SettingDefinitions.ForStandaloneServer,
+            new OrdoMemberOptions(),
+            CreateSettingError
+        );
         ClusterFile = ClusterFile.From(root, CreateSettingError);
     }
 
@@ -35,8 +40,8 @@ internal sealed class ServerConfiguration
     public ClusterFile ClusterFile { get; }
 
     /// <summary>The etcd that orders, as it is written; null when the members do that.</summary>
-    public string? EtcdServers =>
-        _configurationRoot[Settings.EtcdServers.Key] is { Length: > 0 } servers ? servers : null;
+    public string? EtcdServersText =>
+        _configurationRoot[SettingDefinitions.EtcdServers.Key] is { Length: > 0 } servers ? servers : null;
 
     /// <summary>Reads the configuration of one member.</summary>
     /// <param name="path">The <c>ordo.json</c>; null for none.</param>
@@ -50,7 +55,12 @@ internal sealed class ServerConfiguration
     public OrdoMemberOptions ToOptions()
     {
         var options = new OrdoMemberOptions { Bootstrap = false, Members = [.. ClusterFile.Members] };
-        Settings.BindToOptions(_configurationRoot, Settings.All, options, CreateSettingError);
+        SettingDefinitions.BindToOptions(
+            _configurationRoot,
+            SettingDefinitions.ForStandaloneServer,
+            options,
+            CreateSettingError
+        );
         if (options.MemberId == 0)
         {
             throw new ConfigurationException(
@@ -58,16 +68,16 @@ internal sealed class ServerConfiguration
             );
         }
 
-        Settings.ValidateCombination(options, CreateSettingError);
+        SettingDefinitions.ValidateCrossSettingRules(options, CreateSettingError);
         options.TlsFiles = new TlsFilePaths(
             ResolvePath(options.TlsFiles.CertificatePath),
-            ResolvePath(options.TlsFiles.KeyPath),
+            ResolvePath(options.TlsFiles.PrivateKeyPath),
             ResolvePath(options.TlsFiles.CaPath)
         );
         options.DataDirectory =
             options.DataDirectory.Length > 0
                 ? ResolvePath(options.DataDirectory)
-                : ClusterFile.GetDataDirectory(_filePath ?? ClusterFile.FileName, options.Self);
+                : ClusterFile.GetDataDirectory(_filePath ?? ClusterFile.FileName, options.SelfMemberEntry);
         return options;
 
         static string ResolvePath(string path) => path.Length == 0 ? "" : Path.GetFullPath(path);
@@ -80,25 +90,28 @@ internal sealed class ServerConfiguration
         var options = ToOptions();
         return
         [
-            .. Settings.All.Select(setting => GetEffectiveSetting(setting, options)),
+            .. SettingDefinitions.ForStandaloneServer.Select(setting => GetEffectiveSetting(setting, options)),
             .. GetEffectiveMemberSettings(),
         ];
     }
 
-    internal static ServerConfiguration ReadFile(string path) => Build(CreateBuilder(path), path);
+    internal static ServerConfiguration ReadFileWithoutOverrides(string path) => Build(CreateBuilder(path), path);
 
     /// <summary>
     /// Where the member's own entry fills a gap, the entry is what counts, and it stands in the list of members.
     /// </summary>
-    private EffectiveSetting GetEffectiveSetting(Setting setting, OrdoMemberOptions options)
+    private EffectiveSetting GetEffectiveSetting(SettingDefinition setting, OrdoMemberOptions options)
     {
         var isFromMemberList =
-            (setting == Settings.DataDirectory || setting == Settings.ListenAddress)
+            (setting == SettingDefinitions.DataDirectory || setting == SettingDefinitions.ListenAddress)
             && string.IsNullOrEmpty(_configurationRoot[setting.Key]);
         var value =
-            isFromMemberList && setting == Settings.ListenAddress ? options.Self.Address : setting.GetValue(options);
+            isFromMemberList && setting == SettingDefinitions.ListenAddress
+                ? options.SelfMemberEntry.Address
+                : setting.GetValue(options);
         value =
-            (setting == Settings.FirstAdminToken || setting == Settings.EtcdUserAndPassword) && value.Length > 0
+            (setting == SettingDefinitions.FirstAdminToken || setting == SettingDefinitions.EtcdUserAndPassword)
+            && value.Length > 0
                 ? "(set, and not shown)"
                 : value;
         return new EffectiveSetting(
@@ -161,14 +174,17 @@ internal sealed class ServerConfiguration
         )
         {
             if (
-                GetLeafKeys(provider, null).FirstOrDefault(key => !Settings.IsKnownKey(key, Settings.All)) is
+                GetLeafKeys(provider, null)
+                    .FirstOrDefault(key =>
+                        !SettingDefinitions.IsKnownKey(key, SettingDefinitions.ForStandaloneServer)
+                    ) is
                 { } unknown
             )
             {
-                throw Settings.CreateUnknownKeyError(
+                throw SettingDefinitions.CreateUnknownKeyError(
                     unknown,
                     _configurationRoot[unknown],
-                    Settings.All,
+                    SettingDefinitions.ForStandaloneServer,
                     CreateSettingError
                 );
             }

@@ -32,7 +32,7 @@ internal sealed record ClusterStatus(
                     .Select(member => new MemberEntry(new MemberId(member.Id), default)),
             ];
         return new(
-            info is { Leader.IsNone: false } ? info.Leader.Value : null,
+            info is { LeaderId.IsNone: false } ? info.LeaderId.Value : null,
             info?.Term.Value ?? 0,
             [
                 .. entries
@@ -44,7 +44,7 @@ internal sealed record ClusterStatus(
                         CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore) with
                         {
                             SoftwareVersion =
-                                entry.Id == info?.Self
+                                entry.Id == info?.SelfId
                                     ? ProductVersion.InformationalVersion
                                     : getHandshake(entry.Id.Value)?.ServerVersion ?? "",
                         }
@@ -73,14 +73,14 @@ internal sealed record ClusterStatus(
         {
             null => ("joining", default),
             _ when entry.IsWaitingToJoin => ("awaited", default),
-            _ when id == info.Self => (FormatRole(info.Role), info.AppliedIndex),
-            _ when id == info.Leader => (
+            _ when id == info.SelfId => (FormatRole(info.Role), info.AppliedIndex),
+            _ when id == info.LeaderId => (
                 FormatRole(ConsensusRole.Leader),
                 info.PeerStatuses.GetValueOrDefault(id).Status?.AppliedIndex ?? default
             ), // Whom it follows, it hears.
             _ when !entry.ShouldBeVoter
                     && !info.Configuration.HasExternalBackend
-                    && info.Configuration.FindMember(info.Self) is { ShouldBeVoter: false } => ("learner", default), // Learners do not hear each other.
+                    && info.Configuration.FindMember(info.SelfId) is { ShouldBeVoter: false } => ("learner", default), // Learners do not hear each other.
             _ when !info.PeerStatuses.ContainsKey(id) => ("unreachable", default),
             _ when info.PeerStatuses[id].ReceivedAt < unreachableBefore => (
                 "unreachable",

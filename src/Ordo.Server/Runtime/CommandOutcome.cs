@@ -19,7 +19,7 @@ internal sealed class CommandCompletionSource()
 
 internal sealed class ReadCompletionSource<T>(Func<OrdoState, T> read)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
-        IReadCallback
+        IStateReadCallback
 {
     public void OnReadReady(OrdoState state)
     {
@@ -39,4 +39,4 @@ internal sealed class ReadCompletionSource<T>(Func<OrdoState, T> read)
 }
 
 /// <summary>A request for a copy of what the member shows; answered by the shell, not by the member.</summary>
-internal sealed record MemberInfoRequest(TaskCompletionSource<LocalMemberInfo?> Completion) : MemberInput;
+internal sealed record MemberInfoRequest(TaskCompletionSource<LocalMemberInfo?> ResponseSource) : MemberInput;

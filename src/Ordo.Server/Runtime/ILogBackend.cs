@@ -10,7 +10,7 @@ namespace Ordo.Server.Runtime;
 internal interface ILogBackend : IAsyncDisposable
 {
     /// <summary>What it is, for the log: such as <c>etcd at 10.0.0.1:2379</c>.</summary>
-    string Name { get; }
+    string DisplayName { get; }
 
     /// <summary>
     /// Why a request of a client cannot be served now, in a sentence or two; null when it can. From any thread.
@@ -25,7 +25,7 @@ internal interface ILogBackend : IAsyncDisposable
 }
 
 /// <summary>The member before a carrier.</summary>
-/// <param name="Handshake">What it would say to the others.</param>
+/// <param name="LocalHandshake">What it would say to the others.</param>
 /// <param name="RecoveredState">
 /// What it found in its directory. The state may be read only while the carrier is made.
 /// </param>
@@ -38,7 +38,7 @@ internal interface ILogBackend : IAsyncDisposable
 /// Otherwise, returns the reason to wait, as text that continues "There is no cluster, but".
 /// </param>
 internal sealed record LogBackendContext(
-    Handshake Handshake,
+    Handshake LocalHandshake,
     RecoveredState RecoveredState,
     Func<IEnumerable<SnapshotPart>> ReadSnapshot,
     IDisk Disk,

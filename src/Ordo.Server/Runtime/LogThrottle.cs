@@ -10,7 +10,7 @@ internal sealed class LogThrottle(TimeProvider time)
     private long _lastLoggedAt;
 
     /// <summary>Whether this reason is to be told now; then it counts as told.</summary>
-    public bool ShouldLog(string message)
+    public bool TryAcquireLogPermit(string message)
     {
         if (
             _lastMessage is not null

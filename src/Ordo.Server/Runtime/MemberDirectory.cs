@@ -41,7 +41,7 @@ internal sealed class MemberDirectory : IDisposable
         var storageLock = StorageLock.Acquire(disk);
         try
         {
-            FinishReset(disk);
+            FinishInterruptedReset(disk);
             var identity = LoadAndValidateIdentity(disk, path);
             if (identity is null)
             {
@@ -66,11 +66,11 @@ internal sealed class MemberDirectory : IDisposable
 
     /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
     /// <param name="voters">How many of them vote, the first ones; null for all.</param>
-    public static void BootstrapCluster(IReadOnlyDictionary<int, string> paths, int? voters = null)
+    public static void BootstrapClusterDirectories(IReadOnlyDictionary<int, string> paths, int? voters = null)
     {
         var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
         foreach (
-            var identity in BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), members, Guid.NewGuid, voters)
+            var identity in BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), members, Guid.NewGuid, voters)
         )
         {
             var path = paths[identity.Member.Value];
@@ -93,7 +93,7 @@ internal sealed class MemberDirectory : IDisposable
     /// <exception cref="MemberInvariantException">
     /// There is no member in the directory, or it has lost its log.
     /// </exception>
-    public static (Guid Cluster, OrdoState State) RecoverState(string path)
+    public static (Guid Cluster, OrdoState State) RecoverStateIncludingUncommitted(string path)
     {
         var disk = new PosixDisk(path);
         if (LoadIdentity(disk) is not { HasEverStarted: true } identity)
@@ -103,7 +103,7 @@ internal sealed class MemberDirectory : IDisposable
 
         using var directory = Open(disk, path, identity.Member);
         using var storage = directory.OpenStorage(new WalOptions());
-        var state = storage.RecoveredState.State;
+        var state = storage.RecoveredState.StateMachineState;
         foreach (var entry in storage.RecoveredState.RaftState.Entries.Span)
         {
             if (entry.Kind == EntryKind.Command)
@@ -188,7 +188,7 @@ internal sealed class MemberDirectory : IDisposable
     }
 
     /// <summary>Completes an interrupted <see cref="QuarantineAndReset"/>, or forgets one that had not moved anything.</summary>
-    private static void FinishReset(IDisk disk)
+    private static void FinishInterruptedReset(IDisk disk)
     {
         var names = disk.ListFiles();
         if (!names.Contains(ResetMarkerFileName))
@@ -214,7 +214,7 @@ internal sealed class MemberDirectory : IDisposable
         var names = disk.ListFiles();
         if (names.Contains(PendingRestore.MarkerFileName))
         {
-            throw new MemberInvariantException(PendingRestore.DescribeUnfinished(path));
+            throw new MemberInvariantException(PendingRestore.FormatUnfinishedRestoreError(path));
         }
 
         var identity = LoadIdentity(disk);
@@ -248,7 +248,7 @@ internal sealed class MemberDirectory : IDisposable
     internal static void SaveIdentity(IDisk disk, DirectoryIdentity identity)
     {
         var writer = new ByteWriter();
-        ClusterConfigurationCodec.Write(writer, identity);
+        ClusterConfigurationCodec.WriteDirectoryIdentity(writer, identity);
         AtomicFile.Save(disk, IdentityFileName, writer.WrittenSpan);
     }
 }

@@ -15,56 +15,61 @@ internal sealed partial class MemberHost
     /// Completes when the member does not wait to bootstrap a cluster: it belongs to one, has found an existing one, or
     /// may not bootstrap. It never completes if the member stops before that.
     /// </summary>
-    public Task BootstrapDecided => _bootstrapDecidedSignal.Task;
+    public Task BootstrapDecidedTask => _bootstrapDecidedSignal.Task;
 
     void IPeerHost.OnDialFailed(MemberId peer, bool isReachable)
     {
         lock (_bootstrapLock)
         {
-            if (!_isClosed && _bootstrapMachine.State == BootstrapState.Bootstrapping)
+            if (!_isClosedToPeers && _bootstrapMachine.State == BootstrapState.Bootstrapping)
             {
                 _bootstrapMachine.OnDialFailed(peer, isReachable);
-                SaveIdentityIfBootstrapped();
+                PersistIdentityAndUpdatePeers();
             }
         }
     }
 
-    private async Task RunDiscoveryAsync()
+    private async Task EndDiscoveryAfterDelayAsync()
     {
-        await Task.Delay(_options.DiscoveryPeriod, _time, _stopSource.Token)
+        await Task.Delay(_options.DiscoveryPeriod, _time, _shutdownTokenSource.Token)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
         lock (_bootstrapLock)
         {
-            if (_isClosed || _stopSource.IsCancellationRequested || !_bootstrapMachine.IsDiscoveringCluster)
+            if (
+                _isClosedToPeers
+                || _shutdownTokenSource.IsCancellationRequested
+                || !_bootstrapMachine.IsDiscoveringCluster
+            )
             {
                 return;
             }
 
-            _bootstrapMachine.EndDiscovery();
-            SaveIdentityIfBootstrapped();
+            _bootstrapMachine.EndDiscoveryAndTryBootstrap();
+            PersistIdentityAndUpdatePeers();
             _peerLinks.ReconnectAll(); // The peers learn at once that this member is ready.
         }
     }
 
-    private void SaveIdentityIfBootstrapped()
+    private void PersistIdentityAndUpdatePeers()
     {
         try
         {
-            PersistIdentity();
+            PersistIdentityAndSignalBootstrap();
             UpdatePeerConnections();
         }
         catch (IOException failure)
         {
-            Fail(failure);
-            _isClosed = true; // The cluster is not durable, so no peer may join it.
+            StopWithFailure(failure);
+            _isClosedToPeers = true; // The cluster is not durable, so no peer may join it.
         }
     }
 
-    private void UpdateBootstrapStatus()
+    private void UpdateHandshakeContext()
     {
         var hasLeader =
-            _lastMemberInfo is { Leader.IsNone: false } && _bootstrapMachine.State == BootstrapState.Bootstrapped;
-        var isLogEmpty = _lastMemberInfo is { LastIndex.Value: 0 };
+            _memberInfoAtLastRoleChange is { LeaderId.IsNone: false }
+            && _bootstrapMachine.State == BootstrapState.Bootstrapped;
+        var isLogEmpty = _memberInfoAtLastRoleChange is { LastLogIndex.Value: 0 };
         _bootstrapMachine.HandshakeContext = new LocalHandshakeContext(
             _time.GetUtcNow().ToUnixTimeMilliseconds(),
             hasLeader,
@@ -77,8 +82,8 @@ internal sealed partial class MemberHost
     private void StopDuplicateCluster()
     {
         LogDuplicateCluster(DescribeDuplicateCluster());
-        _eventLoopStopSource.Cancel();
-        _peerConnectionHandler.CloseAllExcept([], requiresTls: false);
+        _eventLoopTokenSource.Cancel();
+        _peerConnectionHandler.RestrictConnectionsToMembers([], requiresTls: false);
         _peerLinks.ReconnectAll();
     }
 
@@ -95,10 +100,19 @@ internal sealed partial class MemberHost
     private async Task<string?> CheckPeerBeforeBootstrapAsync(ConfiguredMember peer)
     {
         // The request names no cluster, because this member does not belong to one yet.
-        var request = new Handshake(Self, MemberId.None, _dataDirectory.Identity.DirectoryId, Configuration: null);
-        return await PeerLink.ProbeAsync(peer.PeerEndPoint, request, _options.CertificateProvider?.Invoke()) switch
+        var request = new Handshake(
+            SelfId,
+            MemberId.None,
+            _dataDirectory.Identity.DirectoryId,
+            SenderConfiguration: null
+        );
+        return await PeerLink.ProbeWithHandshakeAsync(
+            peer.PeerEndPoint,
+            request,
+            _options.CertificateProvider?.Invoke()
+        ) switch
         {
-            ({ HasLeader: true } or { Configuration.HasExternalBackend: false }, _, _) =>
+            ({ HasLeader: true } or { SenderConfiguration.HasExternalBackend: false }, _, _) =>
                 $"member {peer.Id} already belongs to one. Give both members the same etcd:servers and etcd:prefix.",
             (null, var error, IsReachable: true) =>
                 $"member {peer.Id} may belong to one. It accepts connections at {MemberAddress.Format(peer.PeerEndPoint)}, "

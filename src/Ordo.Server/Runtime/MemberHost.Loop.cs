@@ -22,30 +22,30 @@ internal sealed partial class MemberHost
     private Instant _timerDueAt = Instant.DistantFuture;
     private Instant _lastNotIsolatedAt = Instant.DistantFuture;
     private ILogBackend? _logBackend;
-    private (LogIndex Saved, LogIndex? Required) _snapshotIndexes; // What the newest one covers, and must before the member stops.
+    private (LogIndex Saved, LogIndex? Required) _savedAndRequiredSnapshotIndexes; // What the newest one covers, and must before the member stops.
     private LogIndex _lastUserChangeIndex; // The last entry in the recovered log that changes a user, or 0.
     private bool _isInStep;
     private bool _hasNewPeerStatus; // Another member has told how far it is.
 
     private sealed record WakeUpInput : MemberInput;
 
-    private async Task RunAsync()
+    private async Task RunMemberLifecycleAsync()
     {
         try
         {
             while (true)
             {
-                await _bootstrappedSignal.Task.WaitAsync(_stopSource.Token);
+                await _bootstrappedOrReplacedSignal.Task.WaitAsync(_shutdownTokenSource.Token);
                 if (_bootstrapMachine.State == BootstrapState.Bootstrapped)
                 {
                     await RunMemberAsync();
                 }
 
                 await RejectRequestsUntilReplacedAsync();
-                ResetDirectory();
+                QuarantineDirectoryAndResetState();
             }
         }
-        catch (OperationCanceledException) when (_stopSource.IsCancellationRequested)
+        catch (OperationCanceledException) when (_shutdownTokenSource.IsCancellationRequested)
         {
             // Asked to stop.
         }
@@ -53,11 +53,11 @@ internal sealed partial class MemberHost
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            Fail(failure);
+            StopWithFailure(failure);
         }
         finally
         {
-            await _stopSource.CancelAsync();
+            await _shutdownTokenSource.CancelAsync();
             _inbox.Writer.TryComplete();
             FailQueuedInputs();
         }
@@ -66,40 +66,40 @@ internal sealed partial class MemberHost
     /// <summary>Runs the member until it is stopped, or its directory is found to be of no use.</summary>
     private async Task RunMemberAsync()
     {
-        using var storage = OpenStorage();
+        using var storage = OpenStorageOrRequestReplacement();
         if (storage is null)
         {
             return;
         }
 
-        await CompleteStartupAsync(storage.RecoveredState);
-        using var storageThread = new StorageThread(storage, Metrics, $"ordo-log-{Self}", PostInput, Fail);
+        await PersistIncarnationAndAwaitPeersAsync(storage.RecoveredState);
+        using var storageThread = new StorageThread(storage, Metrics, $"ordo-log-{SelfId}", PostInput, StopWithFailure);
         var member = new Member(
             CreateMemberOptions(),
             storage.RecoveredState,
             (ulong)Random.Shared.NextInt64(),
-            _clock.Read()
+            _stepClock.Read()
         );
         var snapshots = new SnapshotJobRunner(
             storage,
             storageThread.EnqueueLogCompaction,
             Metrics,
             PostInput,
-            Fail,
+            StopWithFailure,
             _log,
-            _eventLoopStopSource.Token
+            _eventLoopTokenSource.Token
         );
         await using var timer = new Timer(_ => PostInput(new WakeUpInput()));
-        _lastUserChangeIndex = FindLastUserChange(storage.RecoveredState.RaftState.Entries.Span);
-        _snapshotIndexes.Saved = storage.RecoveredState.RaftState.SnapshotIndex;
+        _lastUserChangeIndex = FindLastUserChangeIndex(storage.RecoveredState.RaftState.Entries.Span);
+        _savedAndRequiredSnapshotIndexes.Saved = storage.RecoveredState.RaftState.SnapshotIndex;
         await using var backend = _options.BackendFactory?.Invoke(
             new LogBackendContext(
-                ((IPeerHost)this).BeginHandshake(BootstrapMachine.ExternalBackendMemberId),
+                ((IPeerHost)this).CreateOutgoingHandshake(BootstrapMachine.ExternalBackendMemberId),
                 storage.RecoveredState,
-                storage.ReadSnapshot,
+                storage.ReadLatestSnapshotParts,
                 _dataDirectory.Disk,
                 PostInput,
-                Fail,
+                StopWithFailure,
                 CheckPeersBeforeBootstrapAsync,
                 _log
             )
@@ -109,13 +109,13 @@ internal sealed partial class MemberHost
         {
             await RunEventLoopAsync(member, storageThread, snapshots, timer);
         }
-        catch (OperationCanceledException) when (_eventLoopStopSource.IsCancellationRequested)
+        catch (OperationCanceledException) when (_eventLoopTokenSource.IsCancellationRequested)
         {
             // Whatever it was waiting for, it takes no more turns.
         }
         finally
         {
-            await _eventLoopStopSource.CancelAsync();
+            await _eventLoopTokenSource.CancelAsync();
             Metrics.SetStatistics(null);
             member.Stop(midStep: _isInStep).InvokeCallbacks(member.State);
             _waitingReads.FailAll(new Failure(FailureKind.Unavailable, Member.StoppingMessage));
@@ -128,8 +128,8 @@ internal sealed partial class MemberHost
     /// <summary>Runs before any response of a step, so the front ends never see users older than a response.</summary>
     private void UpdateCachedUsers(Member member)
     {
-        _users = member.State.AccessControl.Users;
-        if (_users.Count > 0)
+        _cachedUsers = member.State.AccessControl.Users;
+        if (_cachedUsers.Count > 0)
         {
             _firstUserAppliedSignal.TrySetResult();
         }
@@ -141,7 +141,7 @@ internal sealed partial class MemberHost
         }
     }
 
-    private static LogIndex FindLastUserChange(ReadOnlySpan<RaftEntry> entries)
+    private static LogIndex FindLastUserChangeIndex(ReadOnlySpan<RaftEntry> entries)
     {
         for (var i = entries.Length - 1; i >= 0; i--)
         {
@@ -160,7 +160,7 @@ internal sealed partial class MemberHost
     /// <remarks>
     /// Only what was written by this member and is no longer so counts as damage; everything else people can put right.
     /// </remarks>
-    private MemberStorage? OpenStorage()
+    private MemberStorage? OpenStorageOrRequestReplacement()
     {
         try
         {
@@ -170,14 +170,14 @@ internal sealed partial class MemberHost
         {
             lock (_bootstrapLock)
             {
-                if (!_bootstrapMachine.TryRequestReplacement())
+                if (!_bootstrapMachine.TryMarkCorruptForReplacement())
                 {
                     throw;
                 }
             }
 
-            _corruptionDetail = corruption.Summary;
-            LogDirectoryCorrupt(_options.DataDirectory, corruption.Summary);
+            _corruptionDetail = corruption.MessageWithoutAdvice;
+            LogDirectoryCorrupt(_options.DataDirectory, corruption.MessageWithoutAdvice);
             return null;
         }
     }
@@ -185,11 +185,11 @@ internal sealed partial class MemberHost
     /// <summary>
     /// Makes the new start durable, greets the peers, and waits for all of them, a short election at most.
     /// </summary>
-    private async Task CompleteStartupAsync(RecoveredState recovered)
+    private async Task PersistIncarnationAndAwaitPeersAsync(RecoveredState recovered)
     {
-        while (!TryPersistIncarnation(recovered) && !_eventLoopStopSource.IsCancellationRequested)
+        while (!TryPersistIncarnation(recovered) && !_eventLoopTokenSource.IsCancellationRequested)
         {
-            await Task.Delay(DiskFullRetryDelay, _eventLoopStopSource.Token)
+            await Task.Delay(DiskFullRetryDelay, _eventLoopTokenSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Nothing tells when the disk has room again.
         }
 
@@ -197,8 +197,8 @@ internal sealed partial class MemberHost
         {
             // Whoever knows that the directory is an older copy says so before this member has said anything.
             await Task.WhenAny(
-                _allHandshakesSignal.Task,
-                Task.Delay(_options.ElectionTimeoutMin, _eventLoopStopSource.Token)
+                _allPeersHandshakenSignal.Task,
+                Task.Delay(_options.ElectionTimeoutMin, _eventLoopTokenSource.Token)
             );
         }
     }
@@ -210,7 +210,7 @@ internal sealed partial class MemberHost
     {
         lock (_bootstrapLock)
         {
-            UpdateBootstrapStatus();
+            UpdateHandshakeContext();
             var identity = _bootstrapMachine.CreateIdentityForStart(recovered.IncarnationRecord);
             try
             {
@@ -233,23 +233,24 @@ internal sealed partial class MemberHost
     /// </summary>
     private async Task RejectRequestsUntilReplacedAsync()
     {
-        _lastMemberInfo = null;
-        _startedSignal.TrySetResult();
+        _memberInfoAtLastRoleChange = null;
+        _startupFinishedSignal.TrySetResult();
         _usersRecoveredSignal.TrySetResult();
         do
         {
             FailQueuedInputs();
         } while (
-            _bootstrapMachine.State != BootstrapState.Replaced && await _inbox.Reader.WaitToReadAsync(_stopSource.Token)
+            _bootstrapMachine.State != BootstrapState.Replaced
+            && await _inbox.Reader.WaitToReadAsync(_shutdownTokenSource.Token)
         );
     }
 
     /// <summary>Nothing that this directory promised counts any more: another one takes its place.</summary>
-    private void ResetDirectory()
+    private void QuarantineDirectoryAndResetState()
     {
         lock (_bootstrapLock)
         {
-            _stopSource.Token.ThrowIfCancellationRequested();
+            _shutdownTokenSource.Token.ThrowIfCancellationRequested();
             LogQuarantined(_options.DataDirectory, _dataDirectory.QuarantineAndReset());
             _bootstrapMachine = new BootstrapMachine(
                 [.. _options.Members.Select(member => new MemberId(member.Id))],
@@ -266,11 +267,13 @@ internal sealed partial class MemberHost
                 Instant.DistantFuture
             );
             Volatile.Write(ref _flushedRecordNumber, 0);
-            _bootstrappedSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _peerConnectionHandler.CloseAllExcept([], requiresTls: false); // What comes from there was meant for the member that it was,
+            _bootstrappedOrReplacedSignal = new TaskCompletionSource(
+                TaskCreationOptions.RunContinuationsAsynchronously
+            );
+            _peerConnectionHandler.RestrictConnectionsToMembers([], requiresTls: false); // What comes from there was meant for the member that it was,
             _peerLinks.ReconnectAll(); // and what it says now must not pass for a word of that one.
-            _eventLoopStopSource.Dispose();
-            _eventLoopStopSource = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
+            _eventLoopTokenSource.Dispose();
+            _eventLoopTokenSource = CancellationTokenSource.CreateLinkedTokenSource(_shutdownTokenSource.Token);
         }
     }
 
@@ -281,9 +284,9 @@ internal sealed partial class MemberHost
         Timer timer
     )
     {
-        while (!_eventLoopStopSource.IsCancellationRequested)
+        while (!_eventLoopTokenSource.IsCancellationRequested)
         {
-            var time = _clock.Read();
+            var time = _stepClock.Read();
             var now = time.Now;
             _isInStep = true;
             Metrics.TraceTimings.StepStartedAt = now;
@@ -315,20 +318,20 @@ internal sealed partial class MemberHost
                 _drainedSignal.TrySetResult();
             }
 
-            if (_snapshotIndexes.Saved >= _snapshotIndexes.Required)
+            if (_savedAndRequiredSnapshotIndexes.Saved >= _savedAndRequiredSnapshotIndexes.Required)
             {
                 _finalSnapshotSavedSignal.TrySetResult();
             }
 
-            ScheduleTimer(timer, effects.NextStepAt, now);
+            ScheduleWakeUpTimer(timer, effects.NextStepAt, now);
             if (effects.NextStepAt > now)
             {
-                await _inbox.Reader.WaitToReadAsync(_eventLoopStopSource.Token);
+                await _inbox.Reader.WaitToReadAsync(_eventLoopTokenSource.Token);
             }
 
             while (_stepInputs.Count < MaxInputsPerStep && _inbox.Reader.TryRead(out var input))
             {
-                AcceptInput(member, input);
+                DispatchInboxInput(member, input);
             }
         }
     }
@@ -350,7 +353,7 @@ internal sealed partial class MemberHost
         }
     }
 
-    private void AcceptInput(Member member, MemberInput input)
+    private void DispatchInboxInput(Member member, MemberInput input)
     {
         switch (input)
         {
@@ -358,23 +361,23 @@ internal sealed partial class MemberHost
                 _timerDueAt = Instant.DistantFuture;
                 break;
             case MemberInfoRequest request:
-                request.Completion.TrySetResult(member.GetInfo());
+                request.ResponseSource.TrySetResult(member.GetInfo());
                 break;
-            case SubmitInput { Callback: TracedCommand traced }:
+            case SubmitCommandInput { Callback: TracingCommandCallback traced }:
                 traced.OnDequeued();
                 _stepInputs.Add(input);
                 break;
             case SnapshotSavedInput { Succeeded: true } saved:
                 _logBackend?.OnSnapshotSaved(saved.Index);
-                _snapshotIndexes.Saved = saved.Index;
+                _savedAndRequiredSnapshotIndexes.Saved = saved.Index;
                 _stepInputs.Add(input);
                 break;
             case SnapshotDueInput when _isDraining:
-                _snapshotIndexes.Required = member.AppliedIndex;
+                _savedAndRequiredSnapshotIndexes.Required = member.AppliedIndex;
                 _stepInputs.Add(input);
                 break;
-            case HandshakeInput handshake when _logBackend is not null:
-                _peerLinks.RecordHandshake(handshake.Handshake);
+            case HandshakeReceivedInput handshake when _logBackend is not null:
+                _peerLinks.RecordReceivedHandshake(handshake.Handshake);
                 _stepInputs.Add(input);
                 break;
             case PeerMessageInput { Message: MemberStatus }:
@@ -391,7 +394,7 @@ internal sealed partial class MemberHost
     {
         if (_logBackend is not null)
         {
-            SendToBackend(_logBackend, effects);
+            AckPersistAndSendToBackend(_logBackend, effects);
             return;
         }
 
@@ -406,11 +409,13 @@ internal sealed partial class MemberHost
     /// <summary>
     /// The carrier has the log, and keeps it better than one member can: there is nothing to wait for.
     /// </summary>
-    private void SendToBackend(ILogBackend backend, MemberEffects effects)
+    private void AckPersistAndSendToBackend(ILogBackend backend, MemberEffects effects)
     {
         if (effects.RecordToPersist is { } record)
         {
-            PostInput(new PersistedInput(record.PersistBatch.PersistId, _flushedRecordNumber, HasFreeSpace: true));
+            PostInput(
+                new LogRecordPersistedInput(record.PersistBatch.PersistId, _flushedRecordNumber, HasFreeSpace: true)
+            );
         }
 
         foreach (var (to, message) in effects.MessagesToSend)
@@ -426,7 +431,7 @@ internal sealed partial class MemberHost
     private void PublishMetrics(Member member)
     {
         Metrics.SetStatistics(member.Statistics);
-        Metrics.ResponseTimestamp = StepClock.Now;
+        Metrics.StepResponsesStartedAt = StepClock.Now;
         if (_hasNewPeerStatus)
         {
             Metrics.SetPeerAppliedIndexes([
@@ -441,44 +446,44 @@ internal sealed partial class MemberHost
     private void PublishRoleChange(Member member)
     {
         var raft = member.Raft;
-        var previous = _lastMemberInfo;
+        var previous = _memberInfoAtLastRoleChange;
         if (
             previous is not null
             && previous.Role == member.Role
-            && previous.Leader == raft.Leader
+            && previous.LeaderId == raft.Leader
             && previous.Term == raft.Term
         )
         {
             return;
         }
 
-        _lastMemberInfo = member.GetInfo();
-        _startedSignal.TrySetResult();
+        _memberInfoAtLastRoleChange = member.GetInfo();
+        _startupFinishedSignal.TrySetResult();
         if (_logBackend is not null)
         {
             LogBackendStatus(
-                Self.Value,
-                _logBackend.Name,
+                SelfId.Value,
+                _logBackend.DisplayName,
                 !raft.Leader.IsNone ? "orders"
                     : previous is null ? "is asked"
                     : "does not answer"
             );
         }
-        else if (raft.Leader.IsNone && previous is { Leader.IsNone: false })
+        else if (raft.Leader.IsNone && previous is { LeaderId.IsNone: false })
         {
-            LogLeaderLost(Self.Value, previous.Leader.Value, raft.Term.Value);
+            LogLeaderLost(SelfId.Value, previous.LeaderId.Value, raft.Term.Value);
         }
         else if (raft.Leader.IsNone)
         {
-            LogNoLeader(Self.Value, member.Role, raft.Term.Value);
+            LogNoLeader(SelfId.Value, member.Role, raft.Term.Value);
         }
         else
         {
-            LogRoleChanged(Self.Value, member.Role, raft.Term.Value, raft.Leader.Value);
+            LogRoleChanged(SelfId.Value, member.Role, raft.Term.Value, raft.Leader.Value);
         }
     }
 
-    private void ScheduleTimer(Timer timer, Instant next, Instant now)
+    private void ScheduleWakeUpTimer(Timer timer, Instant next, Instant now)
     {
         if (next < _timerDueAt && next > now)
         {
@@ -506,7 +511,7 @@ internal sealed partial class MemberHost
     {
         switch (input)
         {
-            case SubmitInput submit:
+            case SubmitCommandInput submit:
                 submit.Callback.OnFailed(failure);
                 break;
             case ReadInput read:
@@ -516,7 +521,7 @@ internal sealed partial class MemberHost
                 change.Callback.OnFailed(failure);
                 break;
             case MemberInfoRequest request:
-                request.Completion.TrySetResult(null);
+                request.ResponseSource.TrySetResult(null);
                 break;
         }
     }
@@ -531,7 +536,7 @@ internal sealed partial class MemberHost
                 or MalformedCommandException
                 or IOException;
 
-    private void Fail(Exception failure)
+    private void StopWithFailure(Exception failure)
     {
         var reason = failure switch
         {
@@ -541,8 +546,8 @@ internal sealed partial class MemberHost
             _ when IsExpectedFailure(failure) => failure.Message,
             _ => failure.ToString(),
         };
-        _stoppedSignal.TrySetResult(reason);
-        _stopSource.Cancel();
+        _stopReasonSource.TrySetResult(reason);
+        _shutdownTokenSource.Cancel();
     }
 
     private MemberOptions CreateMemberOptions() =>
@@ -556,7 +561,7 @@ internal sealed partial class MemberHost
                 Replication.MemberOptions.DefaultMaxPendingCommandBytes
             ),
             QuotaCapacity = Quotas.FromAvailableMemory(_options.EffectiveMemoryBytes, _options.MaxTopicBytes),
-            IsSecure = _options.CertificateProvider is not null,
+            SupportsPeerTls = _options.CertificateProvider is not null,
             InitialConfiguration = WithMemberAddresses(_bootstrapMachine.Identity.Configuration!),
             RaftOptions = new RaftOptions
             {
@@ -680,7 +685,7 @@ internal sealed partial class MemberHost
         {
             if (monitor.ShouldWarn(member.State.Quotas.GetFractionUsed(monitor.Resource)))
             {
-                LogQuotaAlmostUsed(monitor.Resource, QuotaAdvice.For(monitor.Resource));
+                LogQuotaAlmostUsed(monitor.Resource, QuotaAdvice.GetAdviceText(monitor.Resource));
             }
         }
     }

@@ -14,7 +14,7 @@ internal sealed partial class MemberHost
     /// <returns>Who leads then; this one still when nobody took over in time. Null when it did not lead.</returns>
     public async Task<int?> TransferLeaderAsync(int? to)
     {
-        if (await GetInfoAsync() is not { } info || info.Leader != info.Self)
+        if (await GetInfoAsync() is not { } info || info.LeaderId != info.SelfId)
         {
             return null;
         }
@@ -24,18 +24,18 @@ internal sealed partial class MemberHost
         PostInput(new TransferLeadershipInput(target));
         for (
             var deadline = StepClock.Now + (2 * _options.ElectionTimeoutMax);
-            to != Self.Value && _peerLinks.Count > 0 && StepClock.Now < deadline;
+            to != SelfId.Value && _peerLinks.Count > 0 && StepClock.Now < deadline;
 
         )
         {
             await Task.Delay(LeaderTransferPollInterval, _time);
-            if (await GetInfoAsync() is { Leader: { IsNone: false } leader } && leader != info.Self)
+            if (await GetInfoAsync() is { LeaderId: { IsNone: false } leader } && leader != info.SelfId)
             {
                 return leader.Value;
             }
         }
 
-        return Self.Value;
+        return SelfId.Value;
     }
 
     /// <summary>Has a member join that was just started.</summary>
@@ -57,9 +57,9 @@ internal sealed partial class MemberHost
             );
         }
 
-        var (handshake, error, _) = await PeerLink.ProbeAsync(
+        var (handshake, error, _) = await PeerLink.ProbeWithHandshakeAsync(
             endpoint,
-            ((IPeerHost)this).BeginHandshake(MemberId.None),
+            ((IPeerHost)this).CreateOutgoingHandshake(MemberId.None),
             _options.CertificateProvider?.Invoke()
         );
         return handshake is null
@@ -103,13 +103,13 @@ internal sealed partial class MemberHost
     {
         lock (_bootstrapLock)
         {
-            if (_isClosed)
+            if (_isClosedToPeers)
             {
                 return;
             }
 
             var state = _bootstrapMachine.State;
-            _bootstrapMachine.UpdateConfiguration(configuration);
+            _bootstrapMachine.ApplyNewerConfiguration(configuration);
             if (_bootstrapMachine.State != state)
             {
                 OnBootstrapStateChanged();
@@ -118,7 +118,7 @@ internal sealed partial class MemberHost
             UpdatePeerConnections();
             try
             {
-                PersistIdentity();
+                PersistIdentityAndSignalBootstrap();
             }
             catch (DiskFullException)
             {
@@ -126,7 +126,7 @@ internal sealed partial class MemberHost
             }
             catch (IOException failure)
             {
-                Fail(failure);
+                StopWithFailure(failure);
             }
         }
     }
@@ -136,9 +136,9 @@ internal sealed partial class MemberHost
         if (_bootstrapMachine.Identity.Configuration is { } configuration)
         {
             _peerLinks.ApplyConfiguration(configuration);
-            _peerConnectionHandler.CloseAllExcept(
+            _peerConnectionHandler.RestrictConnectionsToMembers(
                 [.. configuration.Members.Where(entry => !entry.IsWaitingToJoin).Select(entry => entry.Id)],
-                configuration.IsSecure
+                configuration.RequiresPeerTls
             );
         }
     }

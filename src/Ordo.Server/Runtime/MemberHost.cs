@@ -14,7 +14,7 @@ namespace Ordo.Server.Runtime;
 /// <remarks>Faces call it from any thread; everything that matters happens in the loop.</remarks>
 internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDisposable
 {
-    private const int MaxInternalInputs = 32_768; // Beside commands and reads, which the member refuses first. Peers wait for room.
+    private const int InboxCapacityForInternalInputs = 32_768; // Beside commands and reads, which the member refuses first. Peers wait for room.
     private const int MaxInputsPerStep = 4096; // So that no flush waits for a long turn.
     private static readonly TimeSpan FinalSnapshotTimeout = TimeSpan.FromSeconds(20); // For the whole state, where the log is with somebody else.
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(1.5); // For what is under way: several elections and flushes.
@@ -23,21 +23,25 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private readonly MemberHostOptions _options;
     private readonly ILogger<MemberHost> _log;
     private readonly TimeProvider _time;
-    private readonly StepClock _clock;
+    private readonly StepClock _stepClock;
     private readonly MemberDirectory _dataDirectory;
     private BootstrapMachine _bootstrapMachine;
     private bool _isNewDirectory; // The directory belonged to no cluster when it was opened.
     private readonly Lock _bootstrapLock = new();
-    private readonly Lock _stopLock = new();
+    private readonly Lock _shutdownLock = new();
     private readonly PeerLinks _peerLinks;
     private readonly PeerRejectionTracker _peerRejectionTracker;
     private readonly Channel<MemberInput> _inbox;
-    private TaskCompletionSource _bootstrappedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly HashSet<MemberId> _handshakenPeers = [];
-    private readonly TaskCompletionSource _allHandshakesSignal = new(
+    private TaskCompletionSource _bootstrappedOrReplacedSignal = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly TaskCompletionSource _startedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly HashSet<MemberId> _handshakenPeers = [];
+    private readonly TaskCompletionSource _allPeersHandshakenSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _startupFinishedSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly TaskCompletionSource _usersRecoveredSignal = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
@@ -48,22 +52,22 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     private readonly TaskCompletionSource _finalSnapshotSavedSignal = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly TaskCompletionSource<string?> _stoppedSignal = new(
+    private readonly TaskCompletionSource<string?> _stopReasonSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly CancellationTokenSource _stopSource = new();
-    private CancellationTokenSource _eventLoopStopSource; // Ends with _stop, and before it when the directory is found to be of no use any more.
+    private readonly CancellationTokenSource _shutdownTokenSource = new();
+    private CancellationTokenSource _eventLoopTokenSource; // Ends with _stop, and before it when the directory is found to be of no use any more.
     private readonly PeerConnectionHandler _peerConnectionHandler;
-    private Task _runTask = Task.CompletedTask;
-    private Task? _stopTask;
-    private volatile LocalMemberInfo? _lastMemberInfo;
+    private Task _memberLifecycleTask = Task.CompletedTask;
+    private Task? _shutdownTask;
+    private volatile LocalMemberInfo? _memberInfoAtLastRoleChange;
     private volatile MemberMetadata? _memberMetadata;
     private ulong _flushedRecordNumber;
     private volatile string? _corruptionDetail; // What was found when the directory was read, as a sentence.
-    private volatile IReadOnlyList<AccessUser> _users = [];
+    private volatile IReadOnlyList<AccessUser> _cachedUsers = [];
     private volatile int _clusterFeatureLevel; // The feature level of the cluster, as far as applied.
     private volatile bool _isDraining;
-    private bool _isClosed;
+    private bool _isClosedToPeers;
 
     /// <summary>
     /// Opens a member's directory, in a cluster that gets older by any clock. Nothing runs before <see cref="Start"/>.
@@ -79,23 +83,23 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         _options = options;
         _log = loggerFactory.CreateLogger<MemberHost>();
         _time = time;
-        _clock = new StepClock(clock);
-        _eventLoopStopSource = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
+        _stepClock = new StepClock(clock);
+        _eventLoopTokenSource = CancellationTokenSource.CreateLinkedTokenSource(_shutdownTokenSource.Token);
         _peerRejectionTracker = new PeerRejectionTracker(time);
         _inbox = Channel.CreateBounded<MemberInput>(
-            new BoundedChannelOptions((2 * options.MaxPendingRequests) + MaxInternalInputs)
+            new BoundedChannelOptions((2 * options.MaxPendingRequests) + InboxCapacityForInternalInputs)
             {
                 FullMode = BoundedChannelFullMode.Wait,
                 SingleReader = true,
             }
         );
-        Self = new MemberId(options.SelfId);
+        SelfId = new MemberId(options.SelfId);
         List<MemberId> members = [.. options.Members.Select(member => new MemberId(member.Id))];
-        _dataDirectory = MemberDirectory.Open(disk, options.DataDirectory, Self, options.SettingPrefix);
+        _dataDirectory = MemberDirectory.Open(disk, options.DataDirectory, SelfId, options.SettingPrefix);
         _isNewDirectory = _dataDirectory.Identity.Configuration is null;
         try
         {
-            EnsureSameBackend();
+            EnsureBackendMatchesDirectory();
             if (options.BackendFactory is not null)
             {
                 members.Add(BootstrapMachine.ExternalBackendMemberId); // 255, which the list of members may not have then.
@@ -123,7 +127,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 options.ClusterName,
                 waitForDiscovery: ConfiguredSelf.PeerEndPoint.Port != 0 // No cluster can list a member that has no peer port.
             );
-            PersistIdentity();
+            PersistIdentityAndSignalBootstrap();
         }
         catch
         {
@@ -132,7 +136,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         }
 
         Metrics = new MemberMetrics(options.SelfId);
-        _peerLinks = new PeerLinks(Self, options.Members, (peer, endpoints) =>
+        _peerLinks = new PeerLinks(SelfId, options.Members, (peer, endpoints) =>
             new PeerLink(peer, endpoints, this, _log, _time)
         );
         _peerConnectionHandler = new PeerConnectionHandler(
@@ -147,7 +151,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     public static MemberHost Open(MemberHostOptions options, ILoggerFactory loggerFactory) => Open(options, () =>
         {
             var disk = PosixDisk.CreateDirectory(options.DataDirectory);
-            OwnerOnlyFiles.RestrictDataFiles(options.DataDirectory);
+            OwnerOnlyFiles.RestrictDataFilesToOwner(options.DataDirectory);
             return new MemberHost(options, loggerFactory, disk, TimeProvider.System);
         });
 
@@ -182,7 +186,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     }
 
     /// <summary>A directory goes on with the order that it began with.</summary>
-    private void EnsureSameBackend()
+    private void EnsureBackendMatchesDirectory()
     {
         if (
             _dataDirectory.Identity.Configuration is { } configuration
@@ -200,16 +204,16 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     public MemberMetrics Metrics { get; }
 
     /// <summary>Who may do what, as this member has applied it; empty when everybody may do everything.</summary>
-    public IReadOnlyList<AccessUser> Users => _users;
+    public IReadOnlyList<AccessUser> Users => _cachedUsers;
 
     /// <summary>
     /// Completes when <see cref="Users"/> contains every change in this member's own log, or there is no log to read.
     /// </summary>
-    public Task UsersRecovered =>
+    public Task UsersRecoveredTask =>
         _bootstrapMachine.State == BootstrapState.Bootstrapped ? _usersRecoveredSignal.Task : Task.CompletedTask;
 
     /// <summary>Completes when this member has applied a user, or at once if no first admin is configured.</summary>
-    public Task FirstAdminCreated => _options.HasFirstAdmin ? _firstUserAppliedSignal.Task : Task.CompletedTask;
+    public Task FirstAdminCreatedTask => _options.HasFirstAdmin ? _firstUserAppliedSignal.Task : Task.CompletedTask;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>
     public bool MayHaveUsers =>
@@ -226,12 +230,12 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>
     /// Completes when the member takes requests, or says why it takes none for now; never, if it ends before.
     /// </summary>
-    public Task Started => _startedSignal.Task;
+    public Task StartupFinishedTask => _startupFinishedSignal.Task;
 
     /// <summary>
     /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
     /// </summary>
-    public Task<string?> Stopped => _stoppedSignal.Task;
+    public Task<string?> StopReasonTask => _stopReasonSource.Task;
 
     /// <summary>Why a peer is refused, in one sentence; null while none is.</summary>
     public string? PeerRejectionReason => _peerRejectionTracker.CurrentReason;
@@ -240,9 +244,9 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     public TimeSpan ElectionTimeoutMax => _options.ElectionTimeoutMax;
 
     /// <summary>Its number.</summary>
-    public int Id => Self.Value;
+    public int Id => SelfId.Value;
 
-    private MemberId Self { get; }
+    private MemberId SelfId { get; }
 
     public Task ServePeerAsync(Microsoft.AspNetCore.Connections.ConnectionContext connection) =>
         _peerConnectionHandler.OnConnectedAsync(connection);
@@ -255,13 +259,13 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             LogInitialBootstrapState();
             if (_bootstrapMachine.IsDiscoveringCluster)
             {
-                _ = RunDiscoveryAsync();
+                _ = EndDiscoveryAfterDelayAsync();
             }
 
             _peerLinks.ApplyConfiguration(_bootstrapMachine.Identity.Configuration);
         }
 
-        _runTask = Task.Run(RunAsync);
+        _memberLifecycleTask = Task.Run(RunMemberLifecycleAsync);
     }
 
     /// <summary>
@@ -311,7 +315,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             : caller;
         if (trace.TraceFlags.HasFlag(ActivityTraceFlags.Recorded) && MemberTraceTimings.ActivitySource.HasListeners())
         {
-            caller = new TracedCommand(
+            caller = new TracingCommandCallback(
                 caller,
                 CommandLatencyRecorder.GetOperationName(command),
                 trace,
@@ -320,7 +324,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             );
         }
 
-        if (EnqueueRequest(new SubmitInput(caller, command, session, now + timeout, principal)) is { } failure)
+        if (EnqueueRequest(new SubmitCommandInput(caller, command, session, now + timeout, principal)) is { } failure)
         {
             caller.OnFailed(failure);
         }
@@ -333,7 +337,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     {
         var task = new ReadCompletionSource<T>(read);
         var now = StepClock.Now;
-        IReadCallback caller =
+        IStateReadCallback caller =
             !local && Metrics.IsRequestTimingEnabled ? new ReadLatencyRecorder(task, now, Metrics) : task;
         if (EnqueueRequest(new ReadInput(caller, local, now + timeout)) is { } failure)
         {
@@ -369,7 +373,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// <summary>What the member shows of itself now; null while it does not run.</summary>
     public async Task<LocalMemberInfo?> GetInfoAsync()
     {
-        if (_lastMemberInfo is null || _stopSource.IsCancellationRequested)
+        if (_memberInfoAtLastRoleChange is null || _shutdownTokenSource.IsCancellationRequested)
         {
             return null;
         }
@@ -377,10 +381,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         var completion = new TaskCompletionSource<LocalMemberInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
         if (!_inbox.Writer.TryWrite(new MemberInfoRequest(completion)))
         {
-            return _lastMemberInfo; // Too busy to look: what it last showed.
+            return _memberInfoAtLastRoleChange; // Too busy to look: what it last showed.
         }
 
-        await Task.WhenAny(completion.Task, _stoppedSignal.Task);
+        await Task.WhenAny(completion.Task, _stopReasonSource.Task);
         return completion.Task.IsCompleted ? await completion.Task : null;
     }
 
@@ -391,7 +395,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         ClusterStatus.Create(
             _bootstrapMachine.Identity.Configuration,
             _options.Members,
-            _peerLinks.GetLastHandshake,
+            _peerLinks.GetLastReceivedHandshake,
             await GetInfoAsync(),
             unreachableBefore: StepClock.Now + (-3 * _options.ElectionTimeoutMax)
         );
@@ -401,9 +405,9 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     /// </summary>
     public Task StopAsync()
     {
-        lock (_stopLock)
+        lock (_shutdownLock)
         {
-            return _stopTask ??= Task.Run(StopCoreAsync);
+            return _shutdownTask ??= Task.Run(StopCoreAsync);
         }
     }
 
@@ -411,26 +415,26 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     {
         _isDraining = true;
         PostInput(new TransferLeadershipInput());
-        if (_lastMemberInfo is not null)
+        if (_memberInfoAtLastRoleChange is not null)
         {
-            await Task.WhenAny(_drainedSignal.Task, _stoppedSignal.Task, Task.Delay(DrainTimeout));
+            await Task.WhenAny(_drainedSignal.Task, _stopReasonSource.Task, Task.Delay(DrainTimeout));
             if (_options.BackendFactory is not null)
             {
                 PostInput(new SnapshotDueInput());
                 await Task.WhenAny(
                     _finalSnapshotSavedSignal.Task,
-                    _stoppedSignal.Task,
+                    _stopReasonSource.Task,
                     Task.Delay(FinalSnapshotTimeout)
                 );
             }
         }
 
-        await _stopSource.CancelAsync();
-        await Task.WhenAny(_runTask, Task.Delay(StorageShutdownTimeout)); // A disk that hangs keeps its thread, and the lock of the directory, until it answers or the process ends.
-        _stoppedSignal.TrySetResult(null);
+        await _shutdownTokenSource.CancelAsync();
+        await Task.WhenAny(_memberLifecycleTask, Task.Delay(StorageShutdownTimeout)); // A disk that hangs keeps its thread, and the lock of the directory, until it answers or the process ends.
+        _stopReasonSource.TrySetResult(null);
         lock (_bootstrapLock)
         {
-            _isClosed = true; // Nothing is written or dialed any more for what others say.
+            _isClosedToPeers = true; // Nothing is written or dialed any more for what others say.
         }
 
         await _peerLinks.DisposeAsync();
@@ -439,13 +443,13 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        var released = _runTask.ContinueWith(
+        var released = _memberLifecycleTask.ContinueWith(
             _ => ReleaseResources(),
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
             TaskScheduler.Default
         );
-        if (_runTask.IsCompleted)
+        if (_memberLifecycleTask.IsCompleted)
         {
             await released;
         }
@@ -455,20 +459,20 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     {
         _dataDirectory.Dispose();
         Metrics.Dispose();
-        _eventLoopStopSource.Dispose();
-        _stopSource.Dispose();
+        _eventLoopTokenSource.Dispose();
+        _shutdownTokenSource.Dispose();
     }
 
-    Handshake IPeerHost.BeginHandshake(MemberId peer)
+    Handshake IPeerHost.CreateOutgoingHandshake(MemberId peer)
     {
         lock (_bootstrapLock)
         {
-            UpdateBootstrapStatus();
+            UpdateHandshakeContext();
             return _bootstrapMachine.CreateOutgoingHandshake(peer, _memberMetadata?.GetPeerIncarnationRecord(peer)) with
             {
                 PeerAddress = MemberAddress.Format(ConfiguredSelf.PeerEndPoint),
                 ApiAddress = ConfiguredSelf.ApiAddress,
-                IsSecure = _options.CertificateProvider is not null,
+                SenderSupportsTls = _options.CertificateProvider is not null,
                 ServerVersion = ProductVersion.InformationalVersion,
             };
         }
@@ -480,7 +484,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
     bool IPeerHost.RequiresTls =>
         _bootstrapMachine.Identity.Configuration is { } configuration
-            ? configuration.IsSecure
+            ? configuration.RequiresPeerTls
             : _options.CertificateProvider is not null; // Nobody forms a cluster with strangers.
 
     bool IPeerHost.IsBootstrapped => _bootstrapMachine.State == BootstrapState.Bootstrapped;
@@ -490,14 +494,14 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         HandshakeRejection? rejection;
         lock (_bootstrapLock)
         {
-            if (_isClosed)
+            if (_isClosedToPeers)
             {
                 return Member.StoppingMessage;
             }
 
             var (state, configuration) = (_bootstrapMachine.State, _bootstrapMachine.Identity.Configuration);
             _bootstrapMachine.FlushedRecordNumber = Volatile.Read(ref _flushedRecordNumber);
-            UpdateBootstrapStatus();
+            UpdateHandshakeContext();
             rejection = _bootstrapMachine.HandleHandshake(handshake);
             rejection =
                 handshake.MaxFeatureLevel < _clusterFeatureLevel
@@ -507,7 +511,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                     : rejection;
             try
             {
-                PersistIdentity();
+                PersistIdentityAndSignalBootstrap();
             }
             catch (DiskFullException) when (state == BootstrapState.Bootstrapped && _bootstrapMachine.State == state)
             {
@@ -516,7 +520,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             }
             catch (IOException failure)
             {
-                Fail(failure); // What is not durable is told to nobody.
+                StopWithFailure(failure); // What is not durable is told to nobody.
                 return failure.Message;
             }
 
@@ -525,41 +529,41 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 OnBootstrapStateChanged();
             }
 
-            var addressChanged = rejection is null && _peerLinks.RecordHandshake(handshake);
+            var addressChanged = rejection is null && _peerLinks.RecordReceivedHandshake(handshake);
             if (addressChanged || _bootstrapMachine.Identity.Configuration != configuration)
             {
                 UpdatePeerConnections();
             }
 
-            RecordHandshake(handshake.From, rejection);
+            MarkPeerHandshaken(handshake.From, rejection);
         }
 
         if (rejection is null or { ShouldNotifyLeader: true })
         {
-            PostInput(new HandshakeInput(handshake));
+            PostInput(new HandshakeReceivedInput(handshake));
         }
 
-        if (handshake.IsRolledBack)
+        if (handshake.IsSenderRolledBack)
         {
             PostInput(new PeerRolledBackInput(handshake.From));
         }
 
         if (_peerRejectionTracker.RecordHandshakeResult(handshake.From, rejection))
         {
-            LogPeerRejected(handshake.From.Value, rejection!.Reason, Self.Value, _options.DataDirectory);
+            LogPeerRejected(handshake.From.Value, rejection!.Reason, SelfId.Value, _options.DataDirectory);
         }
 
         return rejection?.Reason;
     }
 
-    void IPeerHost.OnLinkUp(MemberId peer) => PostInput(new PeerConnectedInput(peer));
+    void IPeerHost.OnOutboundConnectionOpened(MemberId peer) => PostInput(new PeerConnectedInput(peer));
 
-    void IPeerHost.OnLinkDown(MemberId peer) => PostInput(new PeerDisconnectedInput(peer));
+    void IPeerHost.OnInboundConnectionClosed(MemberId peer) => PostInput(new PeerDisconnectedInput(peer));
 
     ValueTask IPeerHost.HandleMessageAsync(MemberId from, PeerMessage message) =>
-        _inbox.Writer.WriteAsync(new PeerMessageInput(from, message), _stopSource.Token);
+        _inbox.Writer.WriteAsync(new PeerMessageInput(from, message), _shutdownTokenSource.Token);
 
-    private void PersistIdentity()
+    private void PersistIdentityAndSignalBootstrap()
     {
         if (!ReferenceEquals(_bootstrapMachine.Identity, _dataDirectory.Identity))
         {
@@ -573,7 +577,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
         if (
             _bootstrapMachine.State != BootstrapState.Bootstrapped
-            || !_bootstrappedSignal.TrySetResult()
+            || !_bootstrappedOrReplacedSignal.TrySetResult()
             || !_isNewDirectory
             || _options.BackendFactory is not null
         )
@@ -583,7 +587,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
         if (_bootstrapMachine.Identity.Configuration is { Version: > 0, ClusterId: var cluster })
         {
-            LogJoined(Self.Value, cluster);
+            LogJoined(SelfId.Value, cluster);
         }
         else
         {
@@ -597,11 +601,11 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     }
 
     /// <summary>Once every peer has greeted, nobody remembers anything of this directory that is not in it.</summary>
-    private void RecordHandshake(MemberId peer, HandshakeRejection? rejection)
+    private void MarkPeerHandshaken(MemberId peer, HandshakeRejection? rejection)
     {
         if (rejection is null && _handshakenPeers.Add(peer) && _handshakenPeers.Count == _peerLinks.Count)
         {
-            _allHandshakesSignal.TrySetResult();
+            _allPeersHandshakenSignal.TrySetResult();
         }
     }
 
@@ -610,7 +614,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
         switch (_bootstrapMachine.State)
         {
             case BootstrapState.DataLost:
-                LogDataLost(_options.DataDirectory, _bootstrapMachine.DiscoveredClusterId, Self.Value);
+                LogDataLost(_options.DataDirectory, _bootstrapMachine.DiscoveredClusterId, SelfId.Value);
                 break;
             case BootstrapState.NotBootstrapped when _options.AllowsBootstrap:
                 LogBootstrapSkipped(_bootstrapMachine.DiscoveredClusterId, _options.SettingPrefix);
@@ -620,25 +624,25 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
                 break;
             case BootstrapState.Removed:
                 LogRemoved(_options.DataDirectory);
-                _eventLoopStopSource.Cancel();
+                _eventLoopTokenSource.Cancel();
                 break;
             case BootstrapState.Replaced:
-                _eventLoopStopSource.Cancel();
-                _bootstrappedSignal.TrySetResult(); // An older copy never came that far.
+                _eventLoopTokenSource.Cancel();
+                _bootstrappedOrReplacedSignal.TrySetResult(); // An older copy never came that far.
                 PostInput(new WakeUpInput());
                 break;
             case BootstrapState.RolledBack:
                 LogDirectoryRolledBack(_options.DataDirectory);
-                _eventLoopStopSource.Cancel();
+                _eventLoopTokenSource.Cancel();
                 break;
         }
     }
 
     // A duplicate rejects requests at once, although its event loop stops only after the discovery has been saved.
     private Failure? GetNotRunningFailure() =>
-        _lastMemberInfo is not null
+        _memberInfoAtLastRoleChange is not null
         && !_isDraining
-        && !_eventLoopStopSource.IsCancellationRequested
+        && !_eventLoopTokenSource.IsCancellationRequested
         && _bootstrapMachine.State != BootstrapState.DuplicateCluster
             ? null
             : new Failure(FailureKind.Unavailable, GetNotRunningReason());
@@ -666,7 +670,7 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
 
     /// <summary>The loop has ended by itself, which is told in a moment.</summary>
     private bool HasFailed =>
-        _eventLoopStopSource.IsCancellationRequested
+        _eventLoopTokenSource.IsCancellationRequested
         && _bootstrapMachine.State
             is not (
                 BootstrapState.RolledBack
@@ -679,7 +683,10 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
     public string GetNotRunningReason() =>
         (
             _bootstrapMachine.State,
-            _isDraining || _stoppedSignal.Task.IsCompleted || _stopSource.IsCancellationRequested || HasFailed
+            _isDraining
+                || _stopReasonSource.Task.IsCompleted
+                || _shutdownTokenSource.IsCancellationRequested
+                || HasFailed
         ) switch
         {
             (_, true) => "This member is stopping. Send the request to another member.",
@@ -698,14 +705,14 @@ internal sealed partial class MemberHost : IStateReader, IPeerHost, IAsyncDispos
             (BootstrapState.RolledBack, _) =>
                 "The directory of this member is an older copy of the one it had, which had acknowledged more: it does not vote. Give it back its newest directory.",
             _ =>
-                $"The directory of this member is empty, but cluster {_bootstrapMachine.DiscoveredClusterId} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {Self}",
+                $"The directory of this member is empty, but cluster {_bootstrapMachine.DiscoveredClusterId} knows another one: it does not vote. Put its directory back, or, if that is lost: ordo cluster replace {SelfId}",
         };
 
     private void PostInput(MemberInput input)
     {
         if (!_inbox.Writer.TryWrite(input))
         {
-            _ = _inbox.Writer.WriteAsync(input, _stopSource.Token).AsTask(); // Full for a moment: it waits for its place.
+            _ = _inbox.Writer.WriteAsync(input, _shutdownTokenSource.Token).AsTask(); // Full for a moment: it waits for its place.
         }
     }
 }

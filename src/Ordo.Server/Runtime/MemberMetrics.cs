@@ -57,7 +57,7 @@ internal sealed class MemberMetrics : IDisposable
     private long _busyRejectionCount;
     private long _peerFramesSent;
     private long _peerBytesSent;
-    private long _snapshotCount;
+    private long _savedSnapshotCount;
     private long _snapshotDiskFullCount;
     private long _corruptionRepairCount;
 
@@ -99,14 +99,14 @@ internal sealed class MemberMetrics : IDisposable
     /// <summary>
     /// When the loop began to answer those of its newest turn: one look at the clock for all of them.
     /// </summary>
-    internal Instant ResponseTimestamp { get; set; }
+    internal Instant StepResponsesStartedAt { get; set; }
 
     internal MemberTraceTimings TraceTimings { get; } = new();
 
     /// <summary>Whether somebody wants to know how long requests take: else no clock is read for them.</summary>
     internal bool IsRequestTimingEnabled => _requestDurationHistogram.Enabled;
 
-    public long SnapshotCount => Interlocked.Read(ref _snapshotCount);
+    public long SavedSnapshotCount => Interlocked.Read(ref _savedSnapshotCount);
 
     /// <summary>How many snapshots, own and received ones, could not be written because the disk was full.</summary>
     public long SnapshotDiskFullCount => Interlocked.Read(ref _snapshotDiskFullCount);
@@ -151,22 +151,31 @@ internal sealed class MemberMetrics : IDisposable
             Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds); // One writer: the storage thread.
         }
 
-        RecordSafely(_flushDurationHistogram, duration.TotalSeconds);
+        RecordCatchingListenerErrors(_flushDurationHistogram, duration.TotalSeconds);
         TraceTimings.RecordFlush(duration);
     }
 
     /// <summary>A request is over. One that the loop never saw took no time.</summary>
     /// <param name="error">Why it did not end well, in one word; null when it did.</param>
-    internal void RecordRequest(string operation, string? error, Instant startedAt)
+    internal void RecordRequestDuration(string operation, string? error, Instant startedAt)
     {
-        var seconds = Math.Max(0, (ResponseTimestamp - startedAt).TotalSeconds);
+        var seconds = Math.Max(0, (StepResponsesStartedAt - startedAt).TotalSeconds);
         if (error is null)
         {
-            RecordSafely(_requestDurationHistogram, seconds, new KeyValuePair<string, object?>("operation", operation));
+            RecordCatchingListenerErrors(
+                _requestDurationHistogram,
+                seconds,
+                new KeyValuePair<string, object?>("operation", operation)
+            );
         }
         else
         {
-            RecordSafely(_requestDurationHistogram, seconds, new("operation", operation), new("error.type", error));
+            RecordCatchingListenerErrors(
+                _requestDurationHistogram,
+                seconds,
+                new("operation", operation),
+                new("error.type", error)
+            );
         }
     }
 
@@ -184,7 +193,7 @@ internal sealed class MemberMetrics : IDisposable
         Interlocked.Add(ref _peerBytesSent, bytes);
     }
 
-    internal void RecordSnapshotSaved() => Interlocked.Increment(ref _snapshotCount);
+    internal void RecordSnapshotSaved() => Interlocked.Increment(ref _savedSnapshotCount);
 
     internal void RecordCorruptionRepair() => Interlocked.Increment(ref _corruptionRepairCount);
 
@@ -192,7 +201,7 @@ internal sealed class MemberMetrics : IDisposable
 
     // Listeners are the program's, and may throw; the loop and the log's thread must not end by that. As a task that
     // nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
-    private static void RecordSafely(
+    private static void RecordCatchingListenerErrors(
         Histogram<double> histogram,
         double value,
         params ReadOnlySpan<KeyValuePair<string, object?>> tags
@@ -219,9 +228,9 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddGauge("ordo.leader", "The leader's id; 0 while none is known.", stats => stats.LeaderId);
         AddCounter("ordo.leader.changes", "Leaders that this member has followed or been since it started.", stats =>
-            stats.LeaderChanges
+            stats.LeaderChangeCount
         );
-        AddGauge("ordo.last_index", "The last entry of the log.", stats => stats.LastIndex);
+        AddGauge("ordo.last_index", "The last entry of the log.", stats => stats.LastLogIndex);
         AddGauge("ordo.flushed_index", "The last entry flushed here.", stats => stats.FlushedIndex);
         AddGauge("ordo.commit_index", "The last entry known to be committed.", stats => stats.CommitIndex);
         AddGauge("ordo.applied_index", "The last entry applied here.", stats => stats.AppliedIndex);
@@ -252,7 +261,7 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge(
             "ordo.quota.used_percent",
             "The used percentage of the cluster quota that is closest to its limit.",
-            stats => (long)(100 * stats.QuotaUsedFraction)
+            stats => (long)(100 * stats.HighestQuotaUsedFraction)
         );
         AddCounter(
             "ordo.ids",
@@ -267,7 +276,7 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.pending_commands", "Commands of clients that wait at this member.", stats =>
             stats.PendingCommandCount
         );
-        AddGauge("ordo.disk.has_free_space", "0 while the disk is full.", stats => stats.HasFreeSpace ? 1 : 0);
+        AddGauge("ordo.disk.has_free_space", "0 while the disk is full.", stats => stats.HasFreeDiskSpace ? 1 : 0);
     }
 
     private void RegisterActivityMetrics()
@@ -302,7 +311,7 @@ internal sealed class MemberMetrics : IDisposable
         );
         AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));
         AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _peerBytesSent));
-        AddCounter("ordo.snapshots", "Snapshots written.", () => SnapshotCount);
+        AddCounter("ordo.snapshots", "Snapshots written.", () => SavedSnapshotCount);
         AddCounter("ordo.snapshots.disk_full", "Snapshots that found no room on the disk.", () =>
             SnapshotDiskFullCount
         );

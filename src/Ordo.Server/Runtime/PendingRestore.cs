@@ -24,7 +24,7 @@ internal sealed class PendingRestore : IDisposable
     public static bool ExistsInDirectory(string path) => File.Exists(Path.Combine(path, MarkerFileName));
 
     /// <summary>The message for a directory for which <see cref="ExistsInDirectory"/> is true.</summary>
-    public static string DescribeUnfinished(string path) =>
+    public static string FormatUnfinishedRestoreError(string path) =>
         $"A restore into {path} did not finish. Run the same 'ordo restore' or 'ordo cluster recover' command again. "
         + "Do not bootstrap a new cluster instead, because it would issue the same numbers again.";
 
@@ -50,7 +50,7 @@ internal sealed class PendingRestore : IDisposable
 
     /// <summary>Writes the member's files. Those of an interrupted restore are quarantined first.</summary>
     /// <param name="firstMember">The first member. The others join it as replaced members do.</param>
-    /// <param name="configuration">The result of <see cref="ClusterRestore.InitializeState"/>.</param>
+    /// <param name="configuration">The result of <see cref="ClusterRestore.ResetStateAndCreateConfiguration"/>.</param>
     /// <param name="state">The state that was passed to it.</param>
     /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
     public void WriteMemberFiles(

@@ -6,7 +6,7 @@ namespace Ordo.Server.Runtime;
 /// <summary>Explains how to free a quota. Warnings in the log and error responses use the same text.</summary>
 internal static class QuotaAdvice
 {
-    public static string For(QuotaResource resource) =>
+    public static string GetAdviceText(QuotaResource resource) =>
         resource switch
         {
             QuotaResource.Sequences => "Remove sequences that are no longer needed.",

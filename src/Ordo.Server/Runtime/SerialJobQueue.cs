@@ -6,10 +6,10 @@ namespace Ordo.Server.Runtime;
 /// </remarks>
 internal sealed class SerialJobQueue
 {
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromMilliseconds(20); // The parts of a snapshot follow each other.
+    private static readonly TimeSpan WorkerIdleTimeout = TimeSpan.FromMilliseconds(20); // The parts of a snapshot follow each other.
 
     private readonly Queue<Action> _jobs = new(); // Also the lock.
-    private bool _isRunning;
+    private bool _isWorkerRunning;
 
     /// <summary>Completes when all jobs are done.</summary>
     public Task WhenIdle { get; private set; } = Task.CompletedTask;
@@ -22,9 +22,9 @@ internal sealed class SerialJobQueue
             {
                 _jobs.Enqueue(() => execute(job));
                 Monitor.Pulse(_jobs);
-                if (!_isRunning)
+                if (!_isWorkerRunning)
                 {
-                    _isRunning = true;
+                    _isWorkerRunning = true;
                     WhenIdle = Task.Factory.StartNew(
                         RunWorkerLoop,
                         CancellationToken.None,
@@ -50,10 +50,10 @@ internal sealed class SerialJobQueue
         {
             if (_jobs.Count == 0)
             {
-                Monitor.Wait(_jobs, IdleTimeout);
+                Monitor.Wait(_jobs, WorkerIdleTimeout);
             }
 
-            _isRunning = _jobs.TryDequeue(out var job);
+            _isWorkerRunning = _jobs.TryDequeue(out var job);
             return job;
         }
     }

@@ -17,7 +17,7 @@ internal sealed partial class SnapshotJobRunner(
 {
     private readonly SerialJobQueue _writeQueue = new();
     private readonly SerialJobQueue _readQueue = new();
-    private SnapshotJobFactory? _snapshotJobs;
+    private SnapshotJobFactory? _jobFactory;
     private bool _isDiskFull;
 
     /// <summary>Completes when no snapshot is being worked on; soon after a stop is asked for.</summary>
@@ -25,9 +25,9 @@ internal sealed partial class SnapshotJobRunner(
 
     public void ScheduleJobs(MemberEffects effects)
     {
-        _snapshotJobs ??= new SnapshotJobFactory(storage, releaseLog, ReportJobResult, stop);
-        _readQueue.Add(_snapshotJobs.GetReadJobs(effects), RunJob);
-        _writeQueue.Add(_snapshotJobs.GetWriteJobs(effects), RunJob);
+        _jobFactory ??= new SnapshotJobFactory(storage, releaseLog, ReportJobResult, stop);
+        _readQueue.Add(_jobFactory.GetReadAndScrubJobs(effects), RunJob);
+        _writeQueue.Add(_jobFactory.GetWriteJobs(effects), RunJob);
     }
 
     private void RunJob(Action job)
@@ -64,7 +64,7 @@ internal sealed partial class SnapshotJobRunner(
             case SnapshotInstalledInput:
                 SetDiskFull(isFull: false);
                 break;
-            case CorruptionInput corruption:
+            case DiskCorruptionFoundInput corruption:
                 metrics.RecordCorruptionRepair();
                 LogCorruption(corruption.Summary);
                 break;

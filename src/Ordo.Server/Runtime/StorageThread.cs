@@ -23,7 +23,7 @@ internal sealed class StorageThread : IDisposable
     {
         _logWorker = new LogWorker(storage, input =>
         {
-            if (input is PersistedInput)
+            if (input is LogRecordPersistedInput)
             {
                 metrics.RecordFlush(Stopwatch.GetElapsedTime(_flushStartedAt), storage.FlushedBytes); // Before anybody is answered for it.
             }
@@ -31,7 +31,7 @@ internal sealed class StorageThread : IDisposable
             report(input);
         });
         _onFailure = onFailure;
-        _thread = new Thread(Run) { IsBackground = true, Name = name };
+        _thread = new Thread(RunWorkerLoop) { IsBackground = true, Name = name };
         _thread.Start();
     }
 
@@ -46,7 +46,7 @@ internal sealed class StorageThread : IDisposable
         _thread.Join();
     }
 
-    private void Run()
+    private void RunWorkerLoop()
     {
         try
         {
@@ -60,7 +60,7 @@ internal sealed class StorageThread : IDisposable
                 }
             }
 
-            _logWorker.Drain();
+            _logWorker.DrainAndAppendTailMarker();
         }
 #pragma warning disable CA1031 // Whatever went wrong with the disk, the member stops with it (PROMISES 7); nothing is swallowed.
         catch (Exception failure)
@@ -79,7 +79,7 @@ internal sealed class StorageThread : IDisposable
                 return _logWorker.WaitTime;
             case LogWorkerAction.Flush:
                 _flushStartedAt = Stopwatch.GetTimestamp();
-                _logWorker.Flush();
+                _logWorker.FlushAndReportRecord();
                 return TimeSpan.Zero;
             default:
                 return TimeSpan.Zero;

@@ -25,13 +25,17 @@ internal sealed class CommandLatencyRecorder(
 
     public void OnCompleted(in CommandResult result)
     {
-        metrics.RecordRequest(operation, result.Status == CommandStatus.Ok ? null : RejectedErrorType, startedAt);
+        metrics.RecordRequestDuration(
+            operation,
+            result.Status == CommandStatus.Ok ? null : RejectedErrorType,
+            startedAt
+        );
         caller.OnCompleted(result);
     }
 
     public void OnFailed(in Failure failure)
     {
-        metrics.RecordRequest(operation, GetErrorType(failure), startedAt);
+        metrics.RecordRequestDuration(operation, GetErrorType(failure), startedAt);
         caller.OnFailed(failure);
     }
 
@@ -46,20 +50,20 @@ internal sealed class CommandLatencyRecorder(
 }
 
 /// <summary>The same for a linearizable read.</summary>
-internal sealed class ReadLatencyRecorder(IReadCallback caller, Instant startedAt, MemberMetrics metrics)
-    : IReadCallback
+internal sealed class ReadLatencyRecorder(IStateReadCallback caller, Instant startedAt, MemberMetrics metrics)
+    : IStateReadCallback
 {
     private const string OperationName = "read";
 
     public void OnReadReady(OrdoState state)
     {
-        metrics.RecordRequest(OperationName, error: null, startedAt);
+        metrics.RecordRequestDuration(OperationName, error: null, startedAt);
         caller.OnReadReady(state);
     }
 
     public void OnFailed(in Failure failure)
     {
-        metrics.RecordRequest(OperationName, CommandLatencyRecorder.GetErrorType(failure), startedAt);
+        metrics.RecordRequestDuration(OperationName, CommandLatencyRecorder.GetErrorType(failure), startedAt);
         caller.OnFailed(failure);
     }
 }

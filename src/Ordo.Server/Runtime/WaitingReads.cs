@@ -11,18 +11,18 @@ internal sealed class WaitingReads
 {
     private const int MinSweepThreshold = 64;
 
-    private readonly Dictionary<string, List<IWaitingRead>> _readsByResourceName = [];
+    private readonly Dictionary<string, List<IWaitingRead>> _readsByTopicName = [];
     private int _sweepThreshold = MinSweepThreshold;
     private OrdoState? _lastSeenState;
 
     public void Add(string name, IWaitingRead read)
     {
-        if (_readsByResourceName.Count >= _sweepThreshold)
+        if (_readsByTopicName.Count >= _sweepThreshold)
         {
             RemoveAbandonedReads();
         }
 
-        ref var reads = ref CollectionsMarshal.GetValueRefOrAddDefault(_readsByResourceName, name, out _);
+        ref var reads = ref CollectionsMarshal.GetValueRefOrAddDefault(_readsByTopicName, name, out _);
         reads ??= [];
         if (reads.Count == reads.Capacity)
         {
@@ -37,15 +37,15 @@ internal sealed class WaitingReads
     /// </summary>
     public void RerunReadsAffectedByChanges(OrdoState state)
     {
-        if (_readsByResourceName.Count > 0 && !ReferenceEquals(state, _lastSeenState))
+        if (_readsByTopicName.Count > 0 && !ReferenceEquals(state, _lastSeenState))
         {
-            state.ChangedTopicNames.UnionWith(_readsByResourceName.Keys);
+            state.ChangedTopicNames.UnionWith(_readsByTopicName.Keys);
         }
 
         _lastSeenState = state;
         foreach (var name in state.ChangedTopicNames)
         {
-            if (_readsByResourceName.Remove(name, out var reads))
+            if (_readsByTopicName.Remove(name, out var reads))
             {
                 reads.ForEach(read => read.OnReadReady(state));
             }
@@ -57,30 +57,30 @@ internal sealed class WaitingReads
     /// <summary>The member stops: everybody who waits gets a failure.</summary>
     public void FailAll(in Failure failure)
     {
-        foreach (var read in _readsByResourceName.Values.SelectMany(static reads => reads))
+        foreach (var read in _readsByTopicName.Values.SelectMany(static reads => reads))
         {
             read.OnFailed(failure);
         }
 
-        _readsByResourceName.Clear();
+        _readsByTopicName.Clear();
     }
 
     /// <summary>A reader may wait for a topic that is never created, so no change would remove its name.</summary>
     private void RemoveAbandonedReads()
     {
-        foreach (var (name, reads) in _readsByResourceName)
+        foreach (var (name, reads) in _readsByTopicName)
         {
             if (reads.TrueForAll(static read => read.IsCompleted))
             {
-                _readsByResourceName.Remove(name);
+                _readsByTopicName.Remove(name);
             }
         }
 
-        _sweepThreshold = Math.Max(MinSweepThreshold, 2 * _readsByResourceName.Count);
+        _sweepThreshold = Math.Max(MinSweepThreshold, 2 * _readsByTopicName.Count);
     }
 }
 
-internal interface IWaitingRead : IReadCallback
+internal interface IWaitingRead : IStateReadCallback
 {
     /// <summary>Whether nobody waits for it any more.</summary>
     bool IsCompleted { get; }

@@ -10,7 +10,7 @@ public abstract record Command
     internal abstract CommandKind Kind { get; }
 
     /// <summary>How many bytes of a user's it carries, besides fields that are never long.</summary>
-    public virtual long PayloadBytes => 0;
+    public virtual long PayloadSizeBytes => 0;
 
     /// <summary>The feature level from which on it may be ordered.</summary>
     public int RequiredFeatureLevel => FeatureLevel.GetRequiredLevel(Kind);

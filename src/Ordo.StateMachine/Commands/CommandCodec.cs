@@ -15,7 +15,7 @@ public static class CommandCodec
     /// <summary>
     /// The latest time stamp: the end of the year 9999, in unix milliseconds. Sums of times stay far from overflow.
     /// </summary>
-    public const long MaxTimeMs = 253_402_300_799_999;
+    public const long MaxUnixTimeMs = 253_402_300_799_999;
 
     /// <summary>
     /// Appends one encoded command. One outside its limits throws; faces ask <see cref="Command.Validate"/> before.
@@ -35,7 +35,7 @@ public static class CommandCodec
         ArgumentNullException.ThrowIfNull(writer);
         ArgumentNullException.ThrowIfNull(command);
         long? wallClock =
-            command.RequiredFeatureLevel > FeatureLevel.Initial ? Math.Clamp(wallClockMs, 0, MaxTimeMs) : null;
+            command.RequiredFeatureLevel > FeatureLevel.Initial ? Math.Clamp(wallClockMs, 0, MaxUnixTimeMs) : null;
         var header = new CommandHeader(origin, timeMs, sessionRequestId, wallClock, principal);
         if ((header.Validate() ?? command.Validate()) is { } error)
         {
@@ -52,7 +52,7 @@ public static class CommandCodec
     }
 
     /// <summary>A copy of a valid encoded command that carries another time.</summary>
-    public static byte[] CopyWithTimestamp(ReadOnlySpan<byte> command, long timeMs)
+    public static byte[] CopyWithClusterTime(ReadOnlySpan<byte> command, long timeMs)
     {
         var reader = new ByteReader(command);
         var header = CommandHeader.Read(ref reader);

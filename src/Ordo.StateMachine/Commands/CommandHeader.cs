@@ -28,7 +28,8 @@ internal readonly record struct CommandHeader(
             return "The origin must have a member, a boot number and a number from 1 on.";
         }
 
-        return ClusterTimeMs is < 0 or > CommandCodec.MaxTimeMs || WallClockMs is < 0 or > CommandCodec.MaxTimeMs
+        return
+            ClusterTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs || WallClockMs is < 0 or > CommandCodec.MaxUnixTimeMs
             ? "The time must be 0 to 253402300799999 unix milliseconds (the year 9999)."
             : SessionRequestId?.Validate();
     }
@@ -48,13 +49,13 @@ internal readonly record struct CommandHeader(
             writer.WriteVarUInt64((ulong)wallClockMs);
         }
 
-        Principal.WriteId(writer);
+        Principal.WriteCredentialId(writer);
     }
 
     public static CommandHeader Read(ref ByteReader reader)
     {
         var origin = new Origin(
-            new MemberId(reader.ReadBoundedInt32(MemberId.MaxValue)),
+            new MemberId(reader.ReadBoundedVarInt32(MemberId.MaxValue)),
             reader.ReadVarUInt64(),
             reader.ReadVarUInt64()
         );

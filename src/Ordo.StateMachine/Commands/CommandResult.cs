@@ -8,7 +8,7 @@ namespace Ordo.StateMachine;
 /// </summary>
 public readonly record struct CommandResult
 {
-    private const int ValidFlagsMask = 0b111;
+    private const int ValidEncodedFlagsMask = 0b111;
     private const int HasNumberTemplateBit = 1 << 7;
 
     private readonly ReplaySource _replaySource;
@@ -91,13 +91,13 @@ public readonly record struct CommandResult
         var maskOffset = writer.Length;
         writer.WriteByte(0);
         var fieldMask = 0;
-        fieldMask |= WriteField(writer, FirstIdOrOffset, 1);
-        fieldMask |= WriteField(writer, LastIdOrOffset, 1 << 1);
-        fieldMask |= WriteField(writer, SequenceStart, 1 << 2);
-        fieldMask |= WriteField(writer, SequenceStep, 1 << 3);
-        fieldMask |= WriteField(writer, IdempotencyKeyRetentionMs, 1 << 4);
-        fieldMask |= WriteField(writer, IdempotencyKeyExpiresAtMs, 1 << 5);
-        fieldMask |= WriteField(writer, (long)SessionId, 1 << 6);
+        fieldMask |= WriteFieldIfNonZero(writer, FirstIdOrOffset, 1);
+        fieldMask |= WriteFieldIfNonZero(writer, LastIdOrOffset, 1 << 1);
+        fieldMask |= WriteFieldIfNonZero(writer, SequenceStart, 1 << 2);
+        fieldMask |= WriteFieldIfNonZero(writer, SequenceStep, 1 << 3);
+        fieldMask |= WriteFieldIfNonZero(writer, IdempotencyKeyRetentionMs, 1 << 4);
+        fieldMask |= WriteFieldIfNonZero(writer, IdempotencyKeyExpiresAtMs, 1 << 5);
+        fieldMask |= WriteFieldIfNonZero(writer, (long)SessionId, 1 << 6);
         if (NumberTemplate is { } template)
         {
             template.WriteTo(writer);
@@ -118,16 +118,16 @@ public readonly record struct CommandResult
             IsReplayedByIdempotencyKey = (flags & 1) != 0,
             AlreadyExisted = (flags & 2) != 0,
             IsUserQuotaExceeded = (flags & 4) != 0,
-            FirstIdOrOffset = ReadField(ref reader, mask, 1),
-            LastIdOrOffset = ReadField(ref reader, mask, 1 << 1),
-            SequenceStart = ReadField(ref reader, mask, 1 << 2),
-            SequenceStep = ReadField(ref reader, mask, 1 << 3),
-            IdempotencyKeyRetentionMs = ReadField(ref reader, mask, 1 << 4),
-            IdempotencyKeyExpiresAtMs = ReadField(ref reader, mask, 1 << 5),
-            SessionId = (ulong)ReadField(ref reader, mask, 1 << 6),
+            FirstIdOrOffset = ReadFieldIfPresent(ref reader, mask, 1),
+            LastIdOrOffset = ReadFieldIfPresent(ref reader, mask, 1 << 1),
+            SequenceStart = ReadFieldIfPresent(ref reader, mask, 1 << 2),
+            SequenceStep = ReadFieldIfPresent(ref reader, mask, 1 << 3),
+            IdempotencyKeyRetentionMs = ReadFieldIfPresent(ref reader, mask, 1 << 4),
+            IdempotencyKeyExpiresAtMs = ReadFieldIfPresent(ref reader, mask, 1 << 5),
+            SessionId = (ulong)ReadFieldIfPresent(ref reader, mask, 1 << 6),
             NumberTemplate = (mask & HasNumberTemplateBit) != 0 ? NumberTemplate.Read(ref reader) : null,
         };
-        if (flags > ValidFlagsMask || status == CommandStatus.None || !Enum.IsDefined(status))
+        if (flags > ValidEncodedFlagsMask || status == CommandStatus.None || !Enum.IsDefined(status))
         {
             reader.MarkFailed();
         }
@@ -135,7 +135,7 @@ public readonly record struct CommandResult
         return result;
     }
 
-    private static int WriteField(ByteWriter writer, long value, int bit)
+    private static int WriteFieldIfNonZero(ByteWriter writer, long value, int bit)
     {
         if (value == 0)
         {
@@ -146,6 +146,6 @@ public readonly record struct CommandResult
         return bit;
     }
 
-    private static long ReadField(ref ByteReader reader, int mask, int bit) =>
+    private static long ReadFieldIfPresent(ref ByteReader reader, int mask, int bit) =>
         (mask & bit) != 0 ? reader.ReadVarInt64() : 0;
 }

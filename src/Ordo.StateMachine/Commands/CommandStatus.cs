@@ -34,7 +34,7 @@ public enum CommandStatus
     SessionNotFound = 8,
 
     /// <summary>
-    /// The number is too far above the lowest awaited one (<see cref="SessionRequestId.WindowSize"/>); nothing changed.
+    /// The number is too far above the lowest awaited one (<see cref="SessionRequestId.RequestWindowSize"/>); nothing changed.
     /// </summary>
     SessionWindowExceeded = 9,
 

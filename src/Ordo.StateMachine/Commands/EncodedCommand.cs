@@ -23,7 +23,7 @@ internal readonly ref struct EncodedCommand
 
     /// <summary>The sequence or topic that the command is about, or empty if it is about the whole cluster.</summary>
     /// <remarks>The commands of sequences (0), topics (3) and registers (5) all begin with this name.</remarks>
-    public ReadOnlySpan<byte> TargetName =>
+    public ReadOnlySpan<byte> SequenceOrTopicName =>
         FeatureModuleIndex is 0 or 3 or 5 ? FieldReader.ReadLengthPrefixedBytes() : default;
 
     /// <summary>Reads a whole entry; false when anything in it is malformed, out of its limits or left over.</summary>

@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// Which commands members may order: the level is raised once all of them can read what it brings (PROMISES 22).
 /// </summary>
-public sealed class FeatureLevel : IStateFeature
+public sealed class FeatureLevel : IStateMachineModule
 {
     /// <summary>What every cluster begins with: sequences and sessions.</summary>
     public const int Initial = 1;
@@ -27,10 +27,10 @@ public sealed class FeatureLevel : IStateFeature
     /// <summary>The highest level that this program knows.</summary>
     public const int MaxSupported = NumberRegisters;
 
-    private readonly ContentHash _contentHash;
+    private readonly IncrementalStateHash _contentHash;
     private FeatureLevelRow? _row; // The first level has none, so that states of before are what they were.
 
-    internal FeatureLevel(ContentHash contentHash) => _contentHash = contentHash;
+    internal FeatureLevel(IncrementalStateHash contentHash) => _contentHash = contentHash;
 
     public int Current => _row?.Level ?? Initial;
 
@@ -46,22 +46,22 @@ public sealed class FeatureLevel : IStateFeature
             _ => NumberRegisters,
         };
 
-    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
-        Raise(ReadLevel(ref fields));
+        RaiseToAtLeast(ReadLevel(ref fields));
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    void IStateFeature.RemoveExpired(long timeMs) { }
+    void IStateMachineModule.RemoveExpired(long timeMs) { }
 
-    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
+    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
     {
         if (_row is { } row)
         {
@@ -69,7 +69,7 @@ public sealed class FeatureLevel : IStateFeature
         }
     }
 
-    bool? IStateFeature.TryLoadSnapshotRecord(
+    bool? IStateMachineModule.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -83,7 +83,7 @@ public sealed class FeatureLevel : IStateFeature
 
         var level = ReadLevel(ref fields);
         var isValid = !fields.HasFailed && Current == Initial;
-        Raise(isValid ? level : Initial);
+        RaiseToAtLeast(isValid ? level : Initial);
         return isValid;
     }
 
@@ -100,7 +100,7 @@ public sealed class FeatureLevel : IStateFeature
     }
 
     /// <summary>A level never falls.</summary>
-    internal void Raise(int level)
+    internal void RaiseToAtLeast(int level)
     {
         if (level <= Current)
         {
@@ -119,7 +119,7 @@ public sealed class FeatureLevel : IStateFeature
 
     private sealed class FeatureLevelSnapshotSection(FeatureLevelRow row) : ISnapshotSection
     {
-        public RecordKind Kind => RecordKind.FeatureLevel;
+        public RecordKind FirstRecordKind => RecordKind.FeatureLevel;
 
         public void WriteTo(StateSnapshotWriter writer) => writer.WriteRecord(row);
     }

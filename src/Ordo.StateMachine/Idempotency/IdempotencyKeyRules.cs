@@ -42,7 +42,7 @@ public static class IdempotencyKeyRules
 public readonly record struct IdempotencyKeyInfo(
     long FirstId,
     long LastId,
-    long Step,
+    long SequenceStep,
     long ExpiresAtMs,
     NumberTemplate? NumberTemplate = null,
     bool IsVoided = false

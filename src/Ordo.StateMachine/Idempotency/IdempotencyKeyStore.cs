@@ -6,15 +6,15 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// The keys of all sequences and topics together (PROMISES 14). A key goes when its time has come, never to make room.
 /// </summary>
-internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits limits, QuotaTable quotas)
+internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
 {
     /// <summary>Every table that is not empty, by its first expiry.</summary>
-    private readonly PriorityQueue<IdempotencyKeyTable, ExpiryEntry> _tablesByExpiry = new();
+    private readonly PriorityQueue<IdempotencyKeyTable, ExpiryQueueEntry> _tablesByExpiry = new();
 
-    public int Count { get; private set; }
+    public int TotalKeyCount { get; private set; }
 
     /// <summary>Whether the table has the maximum number of keys that a snapshot may contain.</summary>
-    public bool IsFull => Count >= limits.MaxIdempotencyKeys;
+    public bool IsFull => TotalKeyCount >= limits.MaxIdempotencyKeys;
 
     /// <summary>
     /// Returns the result that rejects a command, or null if it has no key or its key fits the quota.
@@ -28,8 +28,8 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     public void Add(IdempotencyKeyTable table, IdempotencyRecord record)
     {
         contentHash.Add(table.Add(record));
-        Count++;
-        quotas.Charge(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
+        TotalKeyCount++;
+        quotas.AddUsage(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
         if (table.Count == 1)
         {
             ScheduleExpiry(table);
@@ -46,11 +46,11 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
         {
             do
             {
-                RefundQuota(table.Oldest);
+                RefundQuota(table.OldestRecord);
                 contentHash.Remove(table.RemoveOldest());
-                Count--;
+                TotalKeyCount--;
                 remaining--;
-            } while (remaining > 0 && table.Count > 0 && table.NextExpiryMs <= timeMs);
+            } while (remaining > 0 && table.Count > 0 && table.EarliestExpiresAtMs <= timeMs);
 
             _tablesByExpiry.Dequeue();
             if (table.Count > 0)
@@ -65,8 +65,8 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     {
         if (table.Count > 0)
         {
-            contentHash.Remove(table.HashSum);
-            Count -= table.Count;
+            contentHash.Remove(table.RecordHashSum);
+            TotalKeyCount -= table.Count;
             _tablesByExpiry.Remove(table, out _, out _);
             foreach (var record in table.CaptureSnapshot().EnumerateRecords())
             {
@@ -76,20 +76,24 @@ internal sealed class IdempotencyKeyStore(ContentHash contentHash, StateLimits l
     }
 
     private void RefundQuota(IdempotencyRecord record) =>
-        quotas.Refund(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
+        quotas.SubtractUsage(
+            QuotaResource.Keys,
+            record.OwnerUserId,
+            MemoryFootprint.ForIdempotencyKey(record.Key.Length)
+        );
 
     private void ScheduleExpiry(IdempotencyKeyTable table) =>
-        _tablesByExpiry.Enqueue(table, new ExpiryEntry(table.NextExpiryMs, table.ScopeName));
+        _tablesByExpiry.Enqueue(table, new ExpiryQueueEntry(table.EarliestExpiresAtMs, table.SequenceOrTopicName));
 }
 
 /// <summary>
 /// When something of a name goes. Time and name alone decide about the order, so that it is the same on every member.
 /// </summary>
-internal readonly record struct ExpiryEntry(long ExpiresAtMs, string Name) : IComparable<ExpiryEntry>
+internal readonly record struct ExpiryQueueEntry(long ExpiresAtMs, string ScopeName) : IComparable<ExpiryQueueEntry>
 {
-    public int CompareTo(ExpiryEntry other)
+    public int CompareTo(ExpiryQueueEntry other)
     {
         var byTime = ExpiresAtMs.CompareTo(other.ExpiresAtMs);
-        return byTime != 0 ? byTime : string.CompareOrdinal(Name, other.Name);
+        return byTime != 0 ? byTime : string.CompareOrdinal(ScopeName, other.ScopeName);
     }
 }

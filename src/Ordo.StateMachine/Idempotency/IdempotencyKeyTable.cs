@@ -16,35 +16,35 @@ internal sealed class IdempotencyKeyTable
 
     public IdempotencyKeyTable(string scopeName)
     {
-        ScopeName = scopeName;
+        SequenceOrTopicName = scopeName;
         HashSeed = ComputeHashSeed(scopeName);
         _byKeyBytes = _byKey.GetAlternateLookup<ReadOnlySpan<byte>>();
     }
 
     /// <summary>The name of its sequence, or that of its topic behind a slash.</summary>
-    public string ScopeName { get; }
+    public string SequenceOrTopicName { get; }
 
     /// <summary>What the hashes of these keys begin with, so that a key counts for its owner only.</summary>
     public ulong HashSeed { get; }
 
     /// <summary>The sum of the hashes of all records here: what the content loses when the owner is removed.</summary>
-    public ulong HashSum { get; private set; }
+    public ulong RecordHashSum { get; private set; }
 
     /// <summary>How many records are held, expired ones that are not swept yet included.</summary>
     public int Count => _byExpiry.Count;
 
     /// <summary>The record that expires first. There must be one.</summary>
-    public IdempotencyRecord Oldest => _byExpiry.Peek();
+    public IdempotencyRecord OldestRecord => _byExpiry.Peek();
 
     /// <summary>When the first record expires. There must be one.</summary>
-    public long NextExpiryMs => _byExpiry.Peek().ExpiresAtMs;
+    public long EarliestExpiresAtMs => _byExpiry.Peek().ExpiresAtMs;
 
     /// <summary>When the record added last expires. There must be one.</summary>
-    public long LastExpiryMs => _byExpiry.Last.ExpiresAtMs;
+    public long LatestExpiresAtMs => _byExpiry.Last.ExpiresAtMs;
 
     public static ulong ComputeHashSeed(string scopeName)
     {
-        Span<byte> name = stackalloc byte[SequenceName.MaxLength + 1];
+        Span<byte> name = stackalloc byte[ResourceNameRules.MaxLength + 1];
         return Hash64.Compute(name[..Encoding.ASCII.GetBytes(scopeName, name)]);
     }
 
@@ -60,8 +60,8 @@ internal sealed class IdempotencyKeyTable
         _byKey.Remove(record);
         _byKey.Add(record);
         _byExpiry.Enqueue(record);
-        var hash = ContentHash.Compute(record.Bytes, HashSeed);
-        HashSum += hash;
+        var hash = IncrementalStateHash.ComputeRecordHash(record.Bytes, HashSeed);
+        RecordHashSum += hash;
         return hash;
     }
 
@@ -80,8 +80,8 @@ internal sealed class IdempotencyKeyTable
             _byKey.TrimExcess();
         }
 
-        var hash = ContentHash.Compute(record.Bytes, HashSeed);
-        HashSum -= hash;
+        var hash = IncrementalStateHash.ComputeRecordHash(record.Bytes, HashSeed);
+        RecordHashSum -= hash;
         return hash;
     }
 

@@ -9,14 +9,14 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal readonly struct IdempotencyRecord
 {
-    private const int KeyOffset = 2;
+    private const int KeyByteOffset = 2;
 
     private IdempotencyRecord(byte[] bytes) => Bytes = bytes;
 
     /// <summary>The record: kind, key length (one byte), key, request, first id, expiry, owner.</summary>
     public byte[] Bytes { get; }
 
-    public ReadOnlySpan<byte> Key => Bytes.AsSpan(KeyOffset, Bytes[KeyOffset - 1]);
+    public ReadOnlySpan<byte> Key => Bytes.AsSpan(KeyByteOffset, Bytes[KeyByteOffset - 1]);
 
     /// <summary>The ordered time, in unix milliseconds, from which on the key is forgotten.</summary>
     public long ExpiresAtMs => ReadFields().ExpiresAtMs;
@@ -57,7 +57,7 @@ internal readonly struct IdempotencyRecord
     public static bool TryRead(ReadOnlySpan<byte> bytes, out IdempotencyRecord record)
     {
         record = default;
-        if (bytes.Length < KeyOffset || bytes.Length - KeyOffset < bytes[KeyOffset - 1])
+        if (bytes.Length < KeyByteOffset || bytes.Length - KeyByteOffset < bytes[KeyByteOffset - 1])
         {
             return false;
         }
@@ -69,7 +69,7 @@ internal readonly struct IdempotencyRecord
         return reader.IsFullyConsumed
             && IdempotencyKeyRules.IsValid(record.Key)
             && first >= 0
-            && expiresAtMs is >= 0 and <= CommandCodec.MaxTimeMs + IdempotencyKeyRules.MaxRetentionMs;
+            && expiresAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs + IdempotencyKeyRules.MaxRetentionMs;
     }
 
     public (RequestFingerprint Request, long First, long ExpiresAtMs) ReadFields()
@@ -81,7 +81,7 @@ internal readonly struct IdempotencyRecord
     private static (RequestFingerprint Request, long First, long ExpiresAtMs) ReadFields(ref ByteReader reader) =>
         (new RequestFingerprint(reader.ReadVarUInt64()), (long)reader.ReadVarUInt64(), (long)reader.ReadVarUInt64());
 
-    private ByteReader CreateFieldReader() => new(Bytes.AsSpan(KeyOffset + Bytes[KeyOffset - 1]));
+    private ByteReader CreateFieldReader() => new(Bytes.AsSpan(KeyByteOffset + Bytes[KeyByteOffset - 1]));
 }
 
 /// <summary>
@@ -95,7 +95,7 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     private const int IdCountBits = 20;
     private const int DateShift = 1 + IdCountBits;
     private const int VoidedShift = DateShift + 20;
-    private const ulong FieldMask = (1 << IdCountBits) - 1;
+    private const ulong IdCountOrDateMask = (1 << IdCountBits) - 1;
 
     /// <summary>
     /// The request for numbers of a register; the date is what they got, as a key counts whatever date comes with it.
@@ -103,17 +103,17 @@ internal readonly record struct RequestFingerprint(ulong PackedValue)
     public RequestFingerprint(int count, DateOnly date)
         : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift)) { }
 
-    public int IdCount => (int)((PackedValue >> 1) & FieldMask);
+    public int IdCount => (int)((PackedValue >> 1) & IdCountOrDateMask);
 
-    public DateOnly DocumentDate => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & FieldMask));
+    public DateOnly DocumentDate => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & IdCountOrDateMask));
 
     /// <summary>Whether some number of it became void: whoever asks again must not use it.</summary>
     public bool IsVoided => PackedValue >> VoidedShift == 1;
 
-    public RequestFingerprint AsVoided => new(PackedValue | (1UL << VoidedShift));
+    public RequestFingerprint WithVoidedFlag => new(PackedValue | (1UL << VoidedShift));
 
     public bool IsValid =>
         IdCount is >= 1 and <= SequenceRules.MaxIdsPerCommand
         && PackedValue >> VoidedShift <= 1
-        && (int)((PackedValue >> DateShift) & FieldMask) <= PeriodRule.MaxDate.DayNumber;
+        && (int)((PackedValue >> DateShift) & IdCountOrDateMask) <= PeriodRule.MaxDocumentDate.DayNumber;
 }

@@ -12,20 +12,20 @@ namespace Ordo.StateMachine;
 /// </remarks>
 internal sealed class KeyExpiryQueue
 {
-    private const int MinChunkSize = 4; // Small, for the many sequences with few keys.
-    private const int MaxChunkSize = 512; // Chunks double up to this: 4 KiB of references.
+    private const int MinRecordsPerChunk = 4; // Small, for the many sequences with few keys.
+    private const int MaxRecordsPerChunk = 512; // Chunks double up to this: 4 KiB of references.
 
-    private KeyQueueChunk _head = new(MinChunkSize);
-    private KeyQueueChunk _tail;
+    private KeyQueueChunk _headChunk = new(MinRecordsPerChunk);
+    private KeyQueueChunk _tailChunk;
     private int _headIndex;
     private int _tailIndex;
 
-    public KeyExpiryQueue() => _tail = _head;
+    public KeyExpiryQueue() => _tailChunk = _headChunk;
 
     public int Count { get; private set; }
 
     /// <summary>The record added last. There must be one.</summary>
-    public IdempotencyRecord Last => _tail.Records[_tailIndex - 1];
+    public IdempotencyRecord Last => _tailChunk.Records[_tailIndex - 1];
 
     /// <summary>The record that expires first. There must be one.</summary>
     public IdempotencyRecord Peek()
@@ -35,25 +35,25 @@ internal sealed class KeyExpiryQueue
             throw new UnreachableException("An empty queue has no head.");
         }
 
-        if (_headIndex == _head.Records.Length)
+        if (_headIndex == _headChunk.Records.Length)
         {
-            _head = _head.Next ?? throw new UnreachableException("A counted record has a chunk.");
+            _headChunk = _headChunk.Next ?? throw new UnreachableException("A counted record has a chunk.");
             _headIndex = 0;
         }
 
-        return _head.Records[_headIndex];
+        return _headChunk.Records[_headIndex];
     }
 
     public void Enqueue(IdempotencyRecord record)
     {
-        if (_tailIndex == _tail.Records.Length)
+        if (_tailIndex == _tailChunk.Records.Length)
         {
-            _tail.Next = new KeyQueueChunk(Math.Min(_tail.Records.Length * 2, MaxChunkSize));
-            _tail = _tail.Next;
+            _tailChunk.Next = new KeyQueueChunk(Math.Min(_tailChunk.Records.Length * 2, MaxRecordsPerChunk));
+            _tailChunk = _tailChunk.Next;
             _tailIndex = 0;
         }
 
-        _tail.Records[_tailIndex++] = record;
+        _tailChunk.Records[_tailIndex++] = record;
         Count++;
     }
 
@@ -65,7 +65,7 @@ internal sealed class KeyExpiryQueue
         if (Count == 0)
         {
             // The old chunk still references its records, which no longer count against any quota.
-            _head = _tail = new KeyQueueChunk(MinChunkSize);
+            _headChunk = _tailChunk = new KeyQueueChunk(MinRecordsPerChunk);
             _headIndex = _tailIndex = 0;
         }
 
@@ -73,7 +73,7 @@ internal sealed class KeyExpiryQueue
     }
 
     /// <summary>All records of now. The range may be read on another thread.</summary>
-    public KeyQueueSnapshot CaptureSnapshot() => new(_head, _headIndex, Count);
+    public KeyQueueSnapshot CaptureSnapshot() => new(_headChunk, _headIndex, Count);
 
     /// <summary>A part of a queue that does not change any more.</summary>
     internal readonly struct KeyQueueSnapshot(KeyQueueChunk? head, int headIndex, int count)

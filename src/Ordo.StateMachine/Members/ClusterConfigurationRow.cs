@@ -18,7 +18,7 @@ internal readonly record struct ClusterConfigurationRow(ReadOnlyMemory<byte> Byt
 /// <summary>The last part of an image, once members came or went.</summary>
 internal sealed class ClusterConfigurationSnapshotSection(ClusterConfigurationRow row) : ISnapshotSection
 {
-    public RecordKind Kind => RecordKind.ClusterConfiguration;
+    public RecordKind FirstRecordKind => RecordKind.ClusterConfiguration;
 
     public void WriteTo(StateSnapshotWriter writer) => writer.WriteRecord(row);
 }

@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// Which command of which member was applied last, so that each takes effect once, in its member's order (PROMISES 12).
 /// </summary>
-internal sealed class CommandDeduplicationTable(ContentHash contentHash)
+internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash)
 {
     private readonly LastAppliedCommandRow[] _lastAppliedByMember = new LastAppliedCommandRow[MemberId.MaxValue + 1];
     private int _memberCount;
@@ -15,7 +15,7 @@ internal sealed class CommandDeduplicationTable(ContentHash contentHash)
     public LastAppliedCommandRow GetLastApplied(MemberId member) => _lastAppliedByMember[member.Value];
 
     /// <summary>Whether the origin is the next one of its member.</summary>
-    public ApplyOutcome ClassifyCommand(Origin origin)
+    public ApplyOutcome CheckForDuplicateOrOutOfOrder(Origin origin)
     {
         ref readonly var last = ref _lastAppliedByMember[origin.Member.Value];
         if (origin.Incarnation < last.Incarnation)
@@ -44,7 +44,7 @@ internal sealed class CommandDeduplicationTable(ContentHash contentHash)
             return;
         }
 
-        contentHash.Replace(ref row, next);
+        contentHash.ReplaceRecordAndUpdateHash(ref row, next);
     }
 
     /// <summary>Other members begin.</summary>
@@ -96,7 +96,7 @@ internal readonly record struct LastAppliedCommandRow(MemberId Member, ulong Inc
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.Origin);
+        writer.WriteByte((byte)RecordKind.LastAppliedCommand);
         writer.WriteUInt32((uint)Member.Value);
         writer.WriteUInt64(Incarnation);
         writer.WriteUInt64(CommandNumber);

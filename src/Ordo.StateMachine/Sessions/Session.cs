@@ -15,7 +15,7 @@ internal sealed class Session(SessionRow row)
 {
     private readonly List<StoredResponse> _responses = [];
 
-    /// <summary>The row; <see cref="ContentHash.Replace"/> changes it.</summary>
+    /// <summary>The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it.</summary>
     public SessionRow Row = row;
 
     /// <summary>The sum of the hashes of all answers here: what the content loses when the session ends.</summary>
@@ -27,7 +27,7 @@ internal sealed class Session(SessionRow row)
     public QuotaUsage ResponseQuotaUsage { get; private set; }
 
     /// <summary>The highest number with an answer. There must be one.</summary>
-    public ulong HighestRequestNumber => _responses[^1].RequestNumber;
+    public ulong HighestStoredRequestNumber => _responses[^1].RequestNumber;
 
     /// <summary>Its place among all sessions, by last use; null once it has ended.</summary>
     public LinkedListNode<Session>? LruNode { get; set; }
@@ -44,9 +44,9 @@ internal sealed class Session(SessionRow row)
     public ulong AddResponse(StoredResponse response)
     {
         _responses.Insert(FindResponseIndex(response.RequestNumber), response);
-        var hash = ContentHash.Compute(response.Bytes, Row.Id);
+        var hash = IncrementalStateHash.ComputeRecordHash(response.Bytes, Row.Id);
         ResponsesHashSum += hash;
-        ResponseQuotaUsage = ResponseQuotaUsage.Plus(MemoryFootprint.ForResponse(response.Bytes.Length));
+        ResponseQuotaUsage = ResponseQuotaUsage.Plus(MemoryFootprint.ForStoredResponse(response.Bytes.Length));
         return hash;
     }
 
@@ -60,8 +60,8 @@ internal sealed class Session(SessionRow row)
         var count = 0;
         while (count < _responses.Count && _responses[count].RequestNumber < number)
         {
-            usage = usage.Plus(MemoryFootprint.ForResponse(_responses[count].Bytes.Length));
-            hashSum += ContentHash.Compute(_responses[count++].Bytes, Row.Id);
+            usage = usage.Plus(MemoryFootprint.ForStoredResponse(_responses[count].Bytes.Length));
+            hashSum += IncrementalStateHash.ComputeRecordHash(_responses[count++].Bytes, Row.Id);
         }
 
         _responses.RemoveRange(0, count);
@@ -87,7 +87,7 @@ internal sealed class Session(SessionRow row)
     /// <summary>Where the number stands, or would stand. Most often it is the highest.</summary>
     private int FindResponseIndex(ulong number)
     {
-        if (_responses.Count == 0 || HighestRequestNumber < number)
+        if (_responses.Count == 0 || HighestStoredRequestNumber < number)
         {
             return _responses.Count;
         }
@@ -117,7 +117,7 @@ internal sealed class Session(SessionRow row)
 /// <param name="OwnerUserId">The user who opened it, or 0. No other user can use or close it.</param>
 internal readonly record struct SessionRow(
     ulong Id,
-    long LastUsedMs,
+    long LastUsedAtMs,
     ulong LowestPendingRequestNumber,
     ulong OwnerUserId
 ) : IStateRecord
@@ -126,7 +126,7 @@ internal readonly record struct SessionRow(
     {
         writer.WriteByte((byte)RecordKind.Session);
         writer.WriteUInt64(Id);
-        writer.WriteUInt64((ulong)LastUsedMs);
+        writer.WriteUInt64((ulong)LastUsedAtMs);
         writer.WriteUInt64(LowestPendingRequestNumber);
         writer.WriteVarUInt64(OwnerUserId);
     }
@@ -139,7 +139,7 @@ internal readonly record struct SessionRow(
             reader.ReadUInt64(),
             reader.ReadVarUInt64()
         );
-        if (row.Id == 0 || row.LastUsedMs < 0 || row.LowestPendingRequestNumber == 0)
+        if (row.Id == 0 || row.LastUsedAtMs < 0 || row.LowestPendingRequestNumber == 0)
         {
             reader.MarkFailed();
         }

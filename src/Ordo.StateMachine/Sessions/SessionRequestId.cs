@@ -10,12 +10,12 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
     /// <summary>
     /// How many numbers, from the lowest awaited one on, a session may use: all that one client makes members remember.
     /// </summary>
-    public const int WindowSize = 1024;
+    public const int RequestWindowSize = 1024;
 
     /// <summary>
-    /// Whether the client runs further ahead of itself than <see cref="WindowSize"/>; such a request is refused.
+    /// Whether the client runs further ahead of itself than <see cref="RequestWindowSize"/>; such a request is refused.
     /// </summary>
-    public bool IsOutsideWindow => RequestNumber - LowestPendingRequestNumber >= WindowSize;
+    public bool IsOutsideWindow => RequestNumber - LowestPendingRequestNumber >= RequestWindowSize;
 
     /// <summary>One line that says what is wrong, or null.</summary>
     public string? Validate() =>

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// All sessions and their kept answers (PROMISES 13), from the one idle for longest to the one used last.
 /// </summary>
-public sealed class SessionTable : IStateFeature
+public sealed class SessionTable : IStateMachineModule
 {
     /// <summary>A session idle for longer than this, in ordered time, is dropped.</summary>
     public const long IdleTimeoutMs = 24L * 60 * 60 * 1000;
@@ -17,26 +17,26 @@ public sealed class SessionTable : IStateFeature
     private readonly Dictionary<ulong, Session> _byId = [];
     private readonly LinkedList<Session> _byLastUse = [];
     private readonly ByteWriter _scratch = new();
-    private readonly ContentHash _contentHash;
+    private readonly IncrementalStateHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
 
-    internal SessionTable(ContentHash contentHash, StateLimits limits, QuotaTable quotas) =>
+    internal SessionTable(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas) =>
         (_contentHash, _limits, _quotas) = (contentHash, limits, quotas);
 
     /// <summary>How many sessions are held, those included that were idle too long and are not swept yet.</summary>
     public int Count => _byId.Count;
 
-    public int ResponseCount => (int)_quotas.GetUsage(QuotaResource.Responses).Count;
+    public int StoredResponseCount => (int)_quotas.GetUsage(QuotaResource.Responses).RecordCount;
 
     /// <summary>
     /// Drops idle sessions, the longest idle first, at most <see cref="StateLimits.MaxSessionsExpiredPerCommand"/>.
     /// </summary>
-    void IStateFeature.RemoveExpired(long timeMs)
+    void IStateMachineModule.RemoveExpired(long timeMs)
     {
         for (
             var remaining = _limits.MaxSessionsExpiredPerCommand;
-            remaining > 0 && _byLastUse.First is { } oldest && IsIdle(oldest.Value, timeMs);
+            remaining > 0 && _byLastUse.First is { } oldest && HasIdleTimeoutExpired(oldest.Value, timeMs);
             remaining--
         )
         {
@@ -44,7 +44,7 @@ public sealed class SessionTable : IStateFeature
         }
     }
 
-    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         return SessionCommandReader.ReadSessionId(command.Kind, ref fields) is > 0 and var sessionId
@@ -61,14 +61,19 @@ public sealed class SessionTable : IStateFeature
         }
 
         Add(
-            new SessionRow(context.Position, context.ClusterTimeMs, LowestPendingRequestNumber: 1, context.OwnerUserId)
+            new SessionRow(
+                context.LogPosition,
+                context.ClusterTimeMs,
+                LowestPendingRequestNumber: 1,
+                context.OwnerUserId
+            )
         );
-        return CommandResult.FromStatus(CommandStatus.Ok) with { SessionId = context.Position };
+        return CommandResult.FromStatus(CommandStatus.Ok) with { SessionId = context.LogPosition };
     }
 
     private CommandResult CloseSession(ulong id, CommandContext context)
     {
-        if (!TryFindLiveSession(id, context, out var session))
+        if (!TryFindSessionAndRemoveIfExpired(id, context, out var session))
         {
             return CommandResult.FromStatus(CommandStatus.SessionNotFound);
         }
@@ -80,24 +85,28 @@ public sealed class SessionTable : IStateFeature
     /// <summary>
     /// Gives the session of a request that is to be executed; or null, and the answer it got before or the refusal.
     /// </summary>
-    internal Session? AdmitRequest(
+    internal Session? AdmitOrReplayRequest(
         in SessionRequestId request,
         ulong digest,
         CommandContext context,
         out CommandResult result
     )
     {
-        if (!TryFindLiveSession(request.SessionId, context, out var session))
+        if (!TryFindSessionAndRemoveIfExpired(request.SessionId, context, out var session))
         {
             result = CommandResult.FromStatus(CommandStatus.SessionNotFound);
             return null;
         }
 
         var rejection = CheckRequestNumber(session, request);
-        Touch(session, context.ClusterTimeMs, rejection == CommandStatus.None ? request.LowestPendingRequestNumber : 0);
+        TouchAndDropAcknowledgedResponses(
+            session,
+            context.ClusterTimeMs,
+            rejection == CommandStatus.None ? request.LowestPendingRequestNumber : 0
+        );
         if (rejection == CommandStatus.None && session.TryFindResponse(request.RequestNumber, out var stored))
         {
-            result = stored.GetResult(digest);
+            result = stored.GetResultIfDigestMatches(digest);
             result = result with { IsReplayed = result.Status != CommandStatus.RequestNumberReused };
             return null;
         }
@@ -105,7 +114,11 @@ public sealed class SessionTable : IStateFeature
         // The size of the response is not known before the command runs, so it can exceed the quota by one record.
         if (
             rejection == CommandStatus.None
-            && _quotas.CheckQuota(QuotaResource.Responses, context.User, MemoryFootprint.ForResponse(recordLength: 0))
+            && _quotas.CheckQuota(
+                QuotaResource.Responses,
+                context.User,
+                MemoryFootprint.ForStoredResponse(recordLength: 0)
+            )
                 is { } quotaRejection
         )
         {
@@ -148,20 +161,20 @@ public sealed class SessionTable : IStateFeature
         response = default;
         return _byId.TryGetValue(id, out var session)
             && session.Row.OwnerUserId == context.OwnerUserId
-            && !IsIdle(session, context.ClusterTimeMs)
+            && !HasIdleTimeoutExpired(session, context.ClusterTimeMs)
             && session.TryFindResponse(number, out response);
     }
 
-    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
+    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
     {
         var rows = new SessionsSnapshotSection.SessionSnapshotEntry[_byId.Count];
-        var responses = new StoredResponse[ResponseCount];
+        var responses = new StoredResponse[StoredResponseCount];
         int rowIndex = 0,
             responseIndex = 0;
         foreach (var session in _byLastUse)
@@ -174,7 +187,7 @@ public sealed class SessionTable : IStateFeature
         sections.Add(new SessionsSnapshotSection(rows, responses));
     }
 
-    bool? IStateFeature.TryLoadSnapshotRecord(
+    bool? IStateMachineModule.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -188,7 +201,7 @@ public sealed class SessionTable : IStateFeature
                     && !fields.HasFailed
                     && TryLoadSession(session, context);
             case RecordKind.StoredResponse:
-                fields.ReadBytes(fields.Remaining);
+                fields.ReadBytes(fields.RemainingBytes);
                 return TryLoadResponse(record);
             default:
                 return null;
@@ -200,9 +213,9 @@ public sealed class SessionTable : IStateFeature
     {
         var isValid =
             _byId.Count < _limits.MaxSessions
-            && row.Id <= context.Position
-            && row.LastUsedMs <= context.ClusterTimeMs
-            && (_byLastUse.Last is not { } newest || newest.Value.Row.LastUsedMs <= row.LastUsedMs)
+            && row.Id <= context.LogPosition
+            && row.LastUsedAtMs <= context.ClusterTimeMs
+            && (_byLastUse.Last is not { } newest || newest.Value.Row.LastUsedAtMs <= row.LastUsedAtMs)
             && !_byId.ContainsKey(row.Id);
         if (isValid)
         {
@@ -219,11 +232,11 @@ public sealed class SessionTable : IStateFeature
     {
         if (
             _byLastUse.Last?.Value is not { } session
-            || ResponseCount >= _limits.MaxStoredResponses
+            || StoredResponseCount >= _limits.MaxStoredResponses
             || !StoredResponse.TryRead(bytes, out var response)
             || response.RequestNumber < session.Row.LowestPendingRequestNumber
-            || response.RequestNumber - session.Row.LowestPendingRequestNumber >= SessionRequestId.WindowSize
-            || (session.ResponseCount > 0 && session.HighestRequestNumber >= response.RequestNumber)
+            || response.RequestNumber - session.Row.LowestPendingRequestNumber >= SessionRequestId.RequestWindowSize
+            || (session.ResponseCount > 0 && session.HighestStoredRequestNumber >= response.RequestNumber)
         )
         {
             return false;
@@ -236,10 +249,10 @@ public sealed class SessionTable : IStateFeature
     private void StoreResponse(Session session, StoredResponse response)
     {
         _contentHash.Add(session.AddResponse(response));
-        _quotas.Charge(
+        _quotas.AddUsage(
             QuotaResource.Responses,
             session.Row.OwnerUserId,
-            MemoryFootprint.ForResponse(response.Bytes.Length)
+            MemoryFootprint.ForStoredResponse(response.Bytes.Length)
         );
     }
 
@@ -256,7 +269,8 @@ public sealed class SessionTable : IStateFeature
         }
     }
 
-    private static bool IsIdle(Session session, long timeMs) => timeMs - session.Row.LastUsedMs > IdleTimeoutMs;
+    private static bool HasIdleTimeoutExpired(Session session, long timeMs) =>
+        timeMs - session.Row.LastUsedAtMs > IdleTimeoutMs;
 
     private static CommandStatus CheckRequestNumber(Session session, in SessionRequestId request)
     {
@@ -269,14 +283,18 @@ public sealed class SessionTable : IStateFeature
     }
 
     /// <summary>Finds a session of the command's user. A session that has been idle too long ends now.</summary>
-    private bool TryFindLiveSession(ulong id, CommandContext context, [NotNullWhen(true)] out Session? session)
+    private bool TryFindSessionAndRemoveIfExpired(
+        ulong id,
+        CommandContext context,
+        [NotNullWhen(true)] out Session? session
+    )
     {
         if (!_byId.TryGetValue(id, out session) || session.Row.OwnerUserId != context.OwnerUserId)
         {
             return false;
         }
 
-        if (!IsIdle(session, context.ClusterTimeMs))
+        if (!HasIdleTimeoutExpired(session, context.ClusterTimeMs))
         {
             return true;
         }
@@ -287,17 +305,17 @@ public sealed class SessionTable : IStateFeature
     }
 
     /// <summary>Notes that the session is in use, and drops the answers nobody waits for any more.</summary>
-    private void Touch(Session session, long timeMs, ulong lowestPendingNumber)
+    private void TouchAndDropAcknowledgedResponses(Session session, long timeMs, ulong lowestPendingNumber)
     {
         var row = session.Row with
         {
-            LastUsedMs = timeMs,
+            LastUsedAtMs = timeMs,
             LowestPendingRequestNumber = Math.Max(session.Row.LowestPendingRequestNumber, lowestPendingNumber),
         };
-        _contentHash.Replace(ref session.Row, row);
+        _contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
         var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
         _contentHash.Remove(hashSum);
-        _quotas.Refund(QuotaResource.Responses, row.OwnerUserId, dropped);
+        _quotas.SubtractUsage(QuotaResource.Responses, row.OwnerUserId, dropped);
         if (session.LruNode is { Next: not null } node)
         {
             _byLastUse.Remove(node);
@@ -311,15 +329,15 @@ public sealed class SessionTable : IStateFeature
         _byId.Add(row.Id, session);
         session.LruNode = _byLastUse.AddLast(session);
         _contentHash.Add(row);
-        _quotas.Charge(QuotaResource.Sessions, row.OwnerUserId, MemoryFootprint.PerSession);
+        _quotas.AddUsage(QuotaResource.Sessions, row.OwnerUserId, MemoryFootprint.PerSession);
     }
 
     private void Remove(Session session)
     {
         _contentHash.Remove(session.Row);
         _contentHash.Remove(session.ResponsesHashSum);
-        _quotas.Refund(QuotaResource.Responses, session.Row.OwnerUserId, session.ResponseQuotaUsage);
-        _quotas.Refund(QuotaResource.Sessions, session.Row.OwnerUserId, MemoryFootprint.PerSession);
+        _quotas.SubtractUsage(QuotaResource.Responses, session.Row.OwnerUserId, session.ResponseQuotaUsage);
+        _quotas.SubtractUsage(QuotaResource.Sessions, session.Row.OwnerUserId, MemoryFootprint.PerSession);
         _byId.Remove(session.Row.Id);
         _byLastUse.Remove(session.LruNode!);
         session.LruNode = null;

@@ -10,7 +10,7 @@ internal sealed class SessionsSnapshotSection(
     StoredResponse[] responses
 ) : ISnapshotSection
 {
-    public RecordKind Kind => RecordKind.Session;
+    public RecordKind FirstRecordKind => RecordKind.Session;
 
     /// <summary>Writes each session and behind it its answers by number.</summary>
     public void WriteTo(StateSnapshotWriter writer)

@@ -68,7 +68,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         SizeBytes -= this[FirstOffset].Length;
         FirstOffset++;
         Count--;
-        if (FirstOffset == _blocks[0].NextOffset)
+        if (FirstOffset == _blocks[0].NextRecordOffset)
         {
             _blocks.RemoveAt(0);
         }
@@ -90,7 +90,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         while (low < high)
         {
             var middle = (low + high + 1) / 2;
-            (low, high) = _blocks[middle].FirstOffset <= offset ? (middle, high) : (low, middle - 1);
+            (low, high) = _blocks[middle].FirstRecordOffset <= offset ? (middle, high) : (low, middle - 1);
         }
 
         return low;
@@ -104,8 +104,8 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
             foreach (var block in blocks)
             {
                 for (
-                    var offset = Math.Max(first, block.FirstOffset);
-                    offset < Math.Min(next, block.NextOffset);
+                    var offset = Math.Max(first, block.FirstRecordOffset);
+                    offset < Math.Min(next, block.NextRecordOffset);
                     offset++
                 )
                 {
@@ -118,16 +118,16 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
     internal sealed class RecordBlock(long first, int size)
     {
         private readonly byte[] _bytes = GC.AllocateUninitializedArray<byte>(size);
-        private int[] _recordEnds = new int[4];
+        private int[] _recordEndByteOffsets = new int[4];
         private volatile int _recordCount;
 
-        public long FirstOffset => first;
+        public long FirstRecordOffset => first;
 
-        public long NextOffset => first + _recordCount;
+        public long NextRecordOffset => first + _recordCount;
 
         public int CapacityBytes => _bytes.Length;
 
-        public int UnusedBytes => _bytes.Length - GetEndOffset(_recordCount);
+        public int UnusedBytes => _bytes.Length - GetByteLengthOfFirstRecords(_recordCount);
 
         public bool HasCapacity(int length) => UnusedBytes >= length;
 
@@ -136,8 +136,11 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         public RecordBlock CloneFromOffset(long offset)
         {
             var from = Math.Max(offset, first);
-            var copy = new RecordBlock(from, GetEndOffset(_recordCount) - GetEndOffset((int)(from - first)));
-            for (var next = from; next < NextOffset; next++)
+            var copy = new RecordBlock(
+                from,
+                GetByteLengthOfFirstRecords(_recordCount) - GetByteLengthOfFirstRecords((int)(from - first))
+            );
+            for (var next = from; next < NextRecordOffset; next++)
             {
                 copy.Add(GetRecord(next).Span);
             }
@@ -148,23 +151,23 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         public ReadOnlyMemory<byte> GetRecord(long offset)
         {
             var index = (int)(offset - first);
-            var start = GetEndOffset(index);
-            return _bytes.AsMemory(start, _recordEnds[index] - start);
+            var start = GetByteLengthOfFirstRecords(index);
+            return _bytes.AsMemory(start, _recordEndByteOffsets[index] - start);
         }
 
         public void Add(ReadOnlySpan<byte> record)
         {
-            var start = GetEndOffset(_recordCount);
+            var start = GetByteLengthOfFirstRecords(_recordCount);
             record.CopyTo(_bytes.AsSpan(start));
-            if (_recordCount == _recordEnds.Length)
+            if (_recordCount == _recordEndByteOffsets.Length)
             {
-                Array.Resize(ref _recordEnds, _recordEnds.Length * 2);
+                Array.Resize(ref _recordEndByteOffsets, _recordEndByteOffsets.Length * 2);
             }
 
-            _recordEnds[_recordCount] = start + record.Length;
+            _recordEndByteOffsets[_recordCount] = start + record.Length;
             _recordCount++;
         }
 
-        private int GetEndOffset(int count) => count == 0 ? 0 : _recordEnds[count - 1];
+        private int GetByteLengthOfFirstRecords(int count) => count == 0 ? 0 : _recordEndByteOffsets[count - 1];
     }
 }

@@ -15,7 +15,7 @@ public sealed class StateSnapshot
     /// <summary>
     /// The size from which on a chunk is handed out: enough for one efficient write, and still in cache.
     /// </summary>
-    public const int ChunkBytes = 64 * 1024;
+    public const int TargetChunkSizeBytes = 64 * 1024;
 
     private readonly ApplyProgressRow _applyProgress;
     private readonly LastAppliedCommandRow[] _lastAppliedCommands;
@@ -32,10 +32,10 @@ public sealed class StateSnapshot
         _applyProgress = progress;
         _lastAppliedCommands = origins;
         _sections = sections;
-        sections.Sort(static (x, y) => x.Kind.CompareTo(y.Kind));
+        sections.Sort(static (x, y) => x.FirstRecordKind.CompareTo(y.FirstRecordKind));
     }
 
-    public ulong Position => _applyProgress.Position;
+    public ulong Position => _applyProgress.LastAppliedPosition;
 
     public long ClusterTimeMs => _applyProgress.ClusterTimeMs;
 
@@ -45,14 +45,14 @@ public sealed class StateSnapshot
     /// <exception cref="StateCorruptException">
     /// The records do not fit the hash. The image has no end then: nothing accepts it.
     /// </exception>
-    public void Write(Action<ReadOnlySpan<byte>> sink)
+    public void VerifyAndWriteInChunks(Action<ReadOnlySpan<byte>> sink)
     {
         ArgumentNullException.ThrowIfNull(sink);
         var writer = new StateSnapshotWriter(sink);
         writer.WriteRawByte(FormatVersion);
         WriteRecords(writer);
-        VerifyContentHash(writer.HashSum);
-        writer.Complete();
+        ThrowIfContentHashDiffers(writer.RecordHashSum);
+        writer.WriteEndRecordAndFlush();
     }
 
     /// <summary>The sum of the hashes of all records, computed from scratch: about 0.1 s for a million keys.</summary>
@@ -60,11 +60,11 @@ public sealed class StateSnapshot
     {
         var writer = new StateSnapshotWriter(sink: null);
         WriteRecords(writer);
-        return writer.HashSum;
+        return writer.RecordHashSum;
     }
 
     /// <summary>Compares the hash maintained command by command with a full recomputation (PROMISES 3).</summary>
-    public void Verify() => VerifyContentHash(RecomputeContentHash());
+    public void VerifyContentHash() => ThrowIfContentHashDiffers(RecomputeContentHash());
 
     private void WriteRecords(StateSnapshotWriter writer)
     {
@@ -80,7 +80,7 @@ public sealed class StateSnapshot
         }
     }
 
-    private void VerifyContentHash(ulong recomputed)
+    private void ThrowIfContentHashDiffers(ulong recomputed)
     {
         if (recomputed != Hash.ContentHash)
         {

@@ -26,11 +26,11 @@ public sealed class StateSnapshotLoader
     /// <summary>
     /// Takes the next bytes of the image. After a <see cref="StateCorruptException"/> the loader is of no more use.
     /// </summary>
-    public void AppendChunk(ReadOnlySpan<byte> chunk)
+    public void LoadChunk(ReadOnlySpan<byte> chunk)
     {
         if (_formatVersion == 0 && chunk.Length > 0)
         {
-            ReadVersion(chunk[0]);
+            ValidateAndSetFormatVersion(chunk[0]);
             chunk = chunk[1..];
         }
 
@@ -38,28 +38,28 @@ public sealed class StateSnapshotLoader
         while (_partialRecord.Length > 0 && chunk.Length > 0)
         {
             var missingBytes =
-                TryReadFrame(_partialRecord.WrittenSpan, out var start, out var length) || length == 0
+                TryGetRecordBounds(_partialRecord.WrittenSpan, out var start, out var length) || length == 0
                     ? 1
                     : start + length - _partialRecord.Length;
             var count = Math.Min(missingBytes, chunk.Length);
             _partialRecord.WriteBytes(chunk[..count]);
             chunk = chunk[count..];
-            if (ReadRecords(_partialRecord.WrittenSpan) > 0)
+            if (LoadCompleteRecords(_partialRecord.WrittenSpan) > 0)
             {
                 _partialRecord.Clear();
             }
         }
 
-        _partialRecord.WriteBytes(chunk[ReadRecords(chunk)..]);
+        _partialRecord.WriteBytes(chunk[LoadCompleteRecords(chunk)..]);
     }
 
     /// <summary>The state, once all bytes are fed.</summary>
-    public OrdoState Finish() =>
-        _lastRecordKind == RecordKind.End && _partialRecord.Length == 0
+    public OrdoState VerifyCompleteAndGetState() =>
+        _lastRecordKind == RecordKind.EndOfSnapshot && _partialRecord.Length == 0
             ? _state
             : throw CreateCorruptException("it ends too early or goes on behind its end");
 
-    private void ReadVersion(byte version)
+    private void ValidateAndSetFormatVersion(byte version)
     {
         if (version != StateSnapshot.FormatVersion)
         {
@@ -72,12 +72,12 @@ public sealed class StateSnapshotLoader
     }
 
     /// <summary>Reads the complete records at the head of the bytes and says how many bytes they take.</summary>
-    private int ReadRecords(ReadOnlySpan<byte> bytes)
+    private int LoadCompleteRecords(ReadOnlySpan<byte> bytes)
     {
         var consumed = 0;
-        while (TryReadFrame(bytes[consumed..], out var start, out var length))
+        while (TryGetRecordBounds(bytes[consumed..], out var start, out var length))
         {
-            ReadRecord(bytes.Slice(consumed + start, length));
+            LoadRecord(bytes.Slice(consumed + start, length));
             consumed += start + length;
         }
 
@@ -85,12 +85,12 @@ public sealed class StateSnapshotLoader
     }
 
     /// <summary>False when the record is not complete yet.</summary>
-    private bool TryReadFrame(ReadOnlySpan<byte> bytes, out int start, out int length)
+    private bool TryGetRecordBounds(ReadOnlySpan<byte> bytes, out int start, out int length)
     {
         const int lengthBytes = 4; // A length of up to 2²⁸ − 1, above MaxRecordBytes.
         var lengthPrefix = bytes[..Math.Min(bytes.Length, lengthBytes)];
         var reader = new ByteReader(lengthPrefix);
-        length = reader.ReadBoundedInt32(MaxRecordBytes);
+        length = reader.ReadBoundedVarInt32(MaxRecordBytes);
         start = reader.Position;
         if (
             reader.HasFailed && (lengthPrefix.Length == lengthBytes || !lengthPrefix.IsEmpty && lengthPrefix[^1] < 0x80)
@@ -102,7 +102,7 @@ public sealed class StateSnapshotLoader
         return !reader.HasFailed && bytes.Length - start >= length;
     }
 
-    private void ReadRecord(ReadOnlySpan<byte> record)
+    private void LoadRecord(ReadOnlySpan<byte> record)
     {
         var reader = new ByteReader(record);
         var kind = (RecordKind)reader.ReadByte();
@@ -112,7 +112,7 @@ public sealed class StateSnapshotLoader
         }
 
         var accepted =
-            kind == RecordKind.End
+            kind == RecordKind.EndOfSnapshot
                 ? IsValidEndRecord(ref reader)
                 : _state.TryLoadSnapshotRecord(kind, ref reader, record);
         if (!accepted || !reader.IsFullyConsumed)
@@ -128,14 +128,14 @@ public sealed class StateSnapshotLoader
     private bool IsValidNextKind(RecordKind kind) =>
         (_lastRecordKind, kind) switch
         {
-            (RecordKind.End, _) => false,
+            (RecordKind.EndOfSnapshot, _) => false,
             (RecordKind.None, _) => kind == RecordKind.ApplyProgress,
             (RecordKind.ApplyProgress, RecordKind.ApplyProgress) => false,
-            (RecordKind.SequenceKey, RecordKind.Sequence) => true,
+            (RecordKind.SequenceIdempotencyKey, RecordKind.Sequence) => true,
             (RecordKind.StoredResponse, RecordKind.Session) => true,
             (> RecordKind.Topic and < RecordKind.ClusterConfiguration, RecordKind.Topic) => true,
             (RecordKind.CheckpointSeal, RecordKind.CheckpointPart) => true,
-            (RecordKind.IssuedNumber, RecordKind.Period) => true,
+            (RecordKind.IssuedNumber, RecordKind.RegisterPeriod) => true,
             _ => kind >= _lastRecordKind,
         };
 

@@ -8,10 +8,10 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
 {
-    private readonly ByteWriter _chunkBuffer = new(StateSnapshot.ChunkBytes + 1024);
+    private readonly ByteWriter _chunkBuffer = new(StateSnapshot.TargetChunkSizeBytes + 1024);
     private readonly ByteWriter _recordBuffer = new();
 
-    public ulong HashSum { get; private set; }
+    public ulong RecordHashSum { get; private set; }
 
     public ulong RecordCount { get; private set; }
 
@@ -28,23 +28,23 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
 
     public void WriteRecord(ReadOnlySpan<byte> bytes, ulong seed)
     {
-        HashSum += ContentHash.Compute(bytes, seed);
+        RecordHashSum += IncrementalStateHash.ComputeRecordHash(bytes, seed);
         RecordCount++;
-        WriteFrame(bytes);
+        WriteLengthPrefixedRecord(bytes);
     }
 
     /// <summary>Writes the closing record, which is not part of the content, and hands out the rest.</summary>
-    public void Complete()
+    public void WriteEndRecordAndFlush()
     {
         _recordBuffer.Clear();
-        _recordBuffer.WriteByte((byte)RecordKind.End);
+        _recordBuffer.WriteByte((byte)RecordKind.EndOfSnapshot);
         _recordBuffer.WriteUInt64(RecordCount);
-        _recordBuffer.WriteUInt64(HashSum);
-        WriteFrame(_recordBuffer.WrittenSpan);
+        _recordBuffer.WriteUInt64(RecordHashSum);
+        WriteLengthPrefixedRecord(_recordBuffer.WrittenSpan);
         Flush();
     }
 
-    private void WriteFrame(ReadOnlySpan<byte> bytes)
+    private void WriteLengthPrefixedRecord(ReadOnlySpan<byte> bytes)
     {
         if (sink is null)
         {
@@ -52,7 +52,7 @@ internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
         }
 
         _chunkBuffer.WriteLengthPrefixedBytes(bytes);
-        if (_chunkBuffer.Length >= StateSnapshot.ChunkBytes)
+        if (_chunkBuffer.Length >= StateSnapshot.TargetChunkSizeBytes)
         {
             Flush();
         }

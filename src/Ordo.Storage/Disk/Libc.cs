@@ -8,10 +8,10 @@ namespace Ordo.Storage;
 /// </summary>
 internal static partial class Libc
 {
-    public const int LockExclusive = 2;
-    public const int LockNonBlocking = 4;
-    public const int OpenReadOnlyCloseOnExec = 0x80000; // Without O_DIRECTORY, whose value differs by processor.
-    public const int OpenCreate = 0x40;
+    public const int FlockExclusiveFlag = 2;
+    public const int FlockNonBlockingFlag = 4;
+    public const int OpenReadOnlyCloseOnExecFlags = 0x80000; // Without O_DIRECTORY, whose value differs by processor.
+    public const int OpenCreateFlag = 0x40;
 
     public const int ErrnoWouldBlock = 11; // EWOULDBLOCK: somebody else holds the lock.
     public const int ErrnoNoSpace = 28; // ENOSPC

@@ -5,7 +5,7 @@ namespace Ordo.Storage;
 /// <content>The faults on request. A member under test cannot tell them from those of a real disk.</content>
 public sealed partial class MemoryDisk
 {
-    private long _operationsUntilFailure = long.MaxValue;
+    private long _operationsUntilTotalFailure = long.MaxValue;
     private int _flushesUntilFailure = -1;
     private SeededRandom? _partialFlushRandom;
     private int _writesUntilFailure = -1;
@@ -35,7 +35,7 @@ public sealed partial class MemoryDisk
     /// <summary>
     /// After that many further operations everything fails, until <see cref="SimulateProcessKill"/> or <see cref="SimulatePowerLoss"/>.
     /// </summary>
-    public void InjectPermanentFailure(long afterOperations) => _operationsUntilFailure = afterOperations;
+    public void InjectFailureUntilRestart(long afterOperations) => _operationsUntilTotalFailure = afterOperations;
 
     /// <summary>Turns bits of one byte over, as a bad medium does.</summary>
     public void FlipBits(string name, long offset, byte mask)
@@ -78,7 +78,7 @@ public sealed partial class MemoryDisk
 
     private void ClearFaults()
     {
-        _operationsUntilFailure = long.MaxValue;
+        _operationsUntilTotalFailure = long.MaxValue;
         _flushesUntilFailure = -1;
         _writesUntilFailure = -1;
         _partialFlushRandom = null;
@@ -86,17 +86,17 @@ public sealed partial class MemoryDisk
 
     private void CountOperationAndThrowIfFailed()
     {
-        OperationCount++;
-        if (_operationsUntilFailure-- <= 0)
+        MutatingOperationCount++;
+        if (_operationsUntilTotalFailure-- <= 0)
         {
-            _operationsUntilFailure = 0;
+            _operationsUntilTotalFailure = 0;
             throw new IOException("Injected: the disk does not answer any more.");
         }
     }
 
-    private bool ShouldFailFlush() => _flushesUntilFailure >= 0 && _flushesUntilFailure-- == 0;
+    private bool CountFlushAndCheckInjectedFailure() => _flushesUntilFailure >= 0 && _flushesUntilFailure-- == 0;
 
-    private void WriteFile(MemoryFile file, string name, long offset, ReadOnlySpan<byte> bytes)
+    private void WriteWithFaultInjection(MemoryFile file, string name, long offset, ReadOnlySpan<byte> bytes)
     {
         CountOperationAndThrowIfFailed();
         if (_writesUntilFailure >= 0 && _writesUntilFailure-- == 0)
@@ -116,10 +116,10 @@ public sealed partial class MemoryDisk
         file.Write(offset, bytes);
     }
 
-    private void FlushFile(MemoryFile file, string name)
+    private void FlushWithFaultInjection(MemoryFile file, string name)
     {
         CountOperationAndThrowIfFailed();
-        if (ShouldFailFlush())
+        if (CountFlushAndCheckInjectedFailure())
         {
             file.SimulateFailedFlush(_partialFlushRandom);
             throw new IOException($"Injected: the flush of '{name}' fails.");

@@ -13,7 +13,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     private readonly HashSet<string> _lockedFileNames = new(StringComparer.Ordinal);
     private SortedDictionary<string, MemoryFile> _files = new(StringComparer.Ordinal);
     private SortedDictionary<string, MemoryFile> _durableFiles = new(StringComparer.Ordinal);
-    private int _processIncarnation;
+    private int _processIncarnationNumber;
 
     /// <summary>
     /// The size of the disk in bytes. It may be set below what is in use: then nothing grows until enough is deleted.
@@ -32,7 +32,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     }
 
     /// <summary>How many writes, flushes and changes of names were asked for. A fault is aimed by it.</summary>
-    public long OperationCount { get; private set; }
+    public long MutatingOperationCount { get; private set; }
 
     private long UsedBytes => _files.Values.Sum(file => file.VisibleContent.Length);
 
@@ -56,7 +56,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 
             var file = new MemoryFile();
             ApplyDirectoryChange(new DirectoryEntryChange(name, file));
-            return new FileHandle(this, file, name, _processIncarnation);
+            return new FileHandle(this, file, name, _processIncarnationNumber);
         }
     }
 
@@ -64,7 +64,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            return new FileHandle(this, GetFile(name), name, _processIncarnation);
+            return new FileHandle(this, GetFile(name), name, _processIncarnationNumber);
         }
     }
 
@@ -96,7 +96,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         lock (_lock)
         {
             CountOperationAndThrowIfFailed();
-            if (ShouldFailFlush())
+            if (CountFlushAndCheckInjectedFailure())
             {
                 throw new IOException("Injected: the flush of the directory fails.");
             }
@@ -110,7 +110,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            return _lockedFileNames.Add(name) ? new FileLock(this, name, _processIncarnation) : null;
+            return _lockedFileNames.Add(name) ? new FileLock(this, name, _processIncarnationNumber) : null;
         }
     }
 
@@ -121,7 +121,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
     {
         lock (_lock)
         {
-            _processIncarnation++;
+            _processIncarnationNumber++;
             _lockedFileNames.Clear();
             ClearFaults();
         }
@@ -197,7 +197,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
         {
             lock (disk._lock)
             {
-                if (incarnation == disk._processIncarnation)
+                if (incarnation == disk._processIncarnationNumber)
                 {
                     disk._lockedFileNames.Remove(name);
                 }
@@ -233,7 +233,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             lock (disk._lock)
             {
                 ThrowIfProcessEnded();
-                disk.WriteFile(file, name, offset, bytes);
+                disk.WriteWithFaultInjection(file, name, offset, bytes);
             }
         }
 
@@ -242,7 +242,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
             lock (disk._lock)
             {
                 ThrowIfProcessEnded();
-                disk.FlushFile(file, name);
+                disk.FlushWithFaultInjection(file, name);
             }
         }
 
@@ -262,7 +262,7 @@ public sealed partial class MemoryDisk(long capacityBytes = long.MaxValue) : IDi
 
         private void ThrowIfProcessEnded()
         {
-            if (incarnation != disk._processIncarnation)
+            if (incarnation != disk._processIncarnationNumber)
             {
                 throw new IOException($"The process that had '{name}' open has ended.");
             }

@@ -30,7 +30,7 @@ internal sealed class MemoryFile
     public void SetLength(long length)
     {
         VisibleContent.SetLength(length);
-        _unflushedChanges.Add(new PendingChange(length, PendingChange.ResizeMarker, null));
+        _unflushedChanges.Add(new PendingChange(length, PendingChange.ResizeSentinelLength, null));
     }
 
     public void Flush()
@@ -116,7 +116,7 @@ internal sealed class MemoryFile
 
     private void PersistChange(PendingChange change, int start, int end)
     {
-        if (change.Length == PendingChange.ResizeMarker)
+        if (change.Length == PendingChange.ResizeSentinelLength)
         {
             _durableContent.SetLength(change.Offset);
         }
@@ -131,6 +131,6 @@ internal sealed class MemoryFile
     private readonly record struct PendingChange(long Offset, int Length, byte[]? Content)
     {
         /// <summary>As the length of a change: the offset is the file's new length.</summary>
-        public const int ResizeMarker = -1;
+        public const int ResizeSentinelLength = -1;
     }
 }

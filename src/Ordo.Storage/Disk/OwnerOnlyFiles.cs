@@ -5,7 +5,7 @@ namespace Ordo.Storage;
 public static class OwnerOnlyFiles
 {
     private const UnixFileMode OwnerReadWriteMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-    private const UnixFileMode OwnerBits = OwnerReadWriteMode | UnixFileMode.UserExecute;
+    private const UnixFileMode OwnerReadWriteExecuteMode = OwnerReadWriteMode | UnixFileMode.UserExecute;
 
     /// <summary>The files of a data directory that docs/FORMATS.md describes.</summary>
     private static readonly string[] DataFilePatterns =
@@ -58,13 +58,15 @@ public static class OwnerOnlyFiles
     /// Creates a directory with mode 700. Missing parents get the default mode, and an existing directory is unchanged.
     /// </summary>
     public static DirectoryInfo CreateDirectory(string path) =>
-        OperatingSystem.IsWindows() ? Directory.CreateDirectory(path) : Directory.CreateDirectory(path, OwnerBits);
+        OperatingSystem.IsWindows()
+            ? Directory.CreateDirectory(path)
+            : Directory.CreateDirectory(path, OwnerReadWriteExecuteMode);
 
     /// <summary>
     /// Removes the permissions of other users from the files of a data directory, which a copy or a volume mount may
     /// have added. The directory itself and files that are not a member's stay as the operator set them up.
     /// </summary>
-    public static void RestrictDataFiles(string directory)
+    public static void RestrictDataFilesToOwner(string directory)
     {
         if (OperatingSystem.IsWindows())
         {
@@ -77,9 +79,9 @@ public static class OwnerOnlyFiles
             try
             {
                 var mode = File.GetUnixFileMode(file);
-                if ((mode & ~OwnerBits) != UnixFileMode.None)
+                if ((mode & ~OwnerReadWriteExecuteMode) != UnixFileMode.None)
                 {
-                    File.SetUnixFileMode(file, mode & OwnerBits);
+                    File.SetUnixFileMode(file, mode & OwnerReadWriteExecuteMode);
                 }
             }
             catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

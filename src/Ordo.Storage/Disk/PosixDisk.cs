@@ -9,16 +9,16 @@ namespace Ordo.Storage;
 public sealed class PosixDisk : IDisk
 {
     private const FileShare ShareAll = FileShare.ReadWrite | FileShare.Delete;
-    private readonly string _directory;
+    private readonly string _directoryPath;
 
     /// <summary>Names a directory, which must exist once the disk is used.</summary>
     public PosixDisk(string directory)
     {
         ArgumentException.ThrowIfNullOrEmpty(directory);
-        _directory = Path.GetFullPath(directory);
+        _directoryPath = Path.GetFullPath(directory);
     }
 
-    public long FreeBytes => new DriveInfo(_directory).AvailableFreeSpace;
+    public long FreeBytes => new DriveInfo(_directoryPath).AvailableFreeSpace;
 
     /// <summary>Names a directory and, when it is missing, creates it durably with the directories above it.</summary>
     /// <param name="directory">The path of the directory.</param>
@@ -26,13 +26,13 @@ public sealed class PosixDisk : IDisk
     public static PosixDisk CreateDirectory(string directory, bool ownerOnly = true)
     {
         var disk = new PosixDisk(directory);
-        CreateDirectoryDurably(Path.TrimEndingDirectorySeparator(disk._directory), ownerOnly);
+        CreateDirectoryDurably(Path.TrimEndingDirectorySeparator(disk._directoryPath), ownerOnly);
         return disk;
     }
 
     public IReadOnlyList<string> ListFiles()
     {
-        var names = WrapAccessDenied(_directory, path =>
+        var names = RunMappingAccessDeniedToIOException(_directoryPath, path =>
             new DirectoryInfo(path).EnumerateFiles().Select(file => file.Name).ToList()
         );
         names.Sort(StringComparer.Ordinal);
@@ -43,7 +43,7 @@ public sealed class PosixDisk : IDisk
     public IDiskFile CreateFile(string name)
     {
         // File.OpenHandle cannot set the mode of a new file.
-        WrapAccessDenied(GetPath(name), static path => OwnerOnlyFiles.CreateFile(path)).Dispose();
+        RunMappingAccessDeniedToIOException(GetPath(name), static path => OwnerOnlyFiles.CreateFile(path)).Dispose();
         return OpenFile(name);
     }
 
@@ -53,14 +53,14 @@ public sealed class PosixDisk : IDisk
     public void RenameFile(string from, string to)
     {
         var target = GetPath(to);
-        WrapAccessDenied(GetPath(from), path =>
+        RunMappingAccessDeniedToIOException(GetPath(from), path =>
         {
             File.Move(path, target, overwrite: true);
             return true;
         });
     }
 
-    public void DeleteFile(string name) => WrapAccessDenied(GetPath(name), path =>
+    public void DeleteFile(string name) => RunMappingAccessDeniedToIOException(GetPath(name), path =>
         {
             File.Delete(path);
             return true;
@@ -68,9 +68,9 @@ public sealed class PosixDisk : IDisk
 
     public void QuarantineFile(string name, string folder)
     {
-        var target = Path.Combine(_directory, folder);
+        var target = Path.Combine(_directoryPath, folder);
         CreateDirectoryDurably(target, ownerOnly: true);
-        WrapAccessDenied(GetPath(name), path =>
+        RunMappingAccessDeniedToIOException(GetPath(name), path =>
         {
             File.Move(path, Path.Combine(target, name));
             return true;
@@ -78,7 +78,7 @@ public sealed class PosixDisk : IDisk
         FlushDirectory(target);
     }
 
-    public void FlushDirectory() => FlushDirectory(_directory);
+    public void FlushDirectory() => FlushDirectory(_directoryPath);
 
     public IDisposable? TryLockFile(string name)
     {
@@ -97,7 +97,7 @@ public sealed class PosixDisk : IDisk
         }
     }
 
-    public override string ToString() => _directory;
+    public override string ToString() => _directoryPath;
 
     private static void CreateDirectoryDurably(string directory, bool ownerOnly)
     {
@@ -112,7 +112,7 @@ public sealed class PosixDisk : IDisk
             CreateDirectoryDurably(parent, ownerOnly: false);
         }
 
-        WrapAccessDenied(directory, path =>
+        RunMappingAccessDeniedToIOException(directory, path =>
             ownerOnly ? OwnerOnlyFiles.CreateDirectory(path) : Directory.CreateDirectory(path)
         );
         if (parent is not null)
@@ -128,14 +128,14 @@ public sealed class PosixDisk : IDisk
             return;
         }
 
-        using var handle = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExec);
+        using var handle = Libc.Open(directory, Libc.OpenReadOnlyCloseOnExecFlags);
         if (Libc.Fsync(handle) != 0)
         {
             throw Libc.CreateExceptionFromErrno("Flushing the directory", directory);
         }
     }
 
-    private static T WrapAccessDenied<T>(string path, Func<string, T> call)
+    private static T RunMappingAccessDeniedToIOException<T>(string path, Func<string, T> call)
     {
         try
         {
@@ -149,8 +149,8 @@ public sealed class PosixDisk : IDisk
 
     private SafeFileHandle? TryLockOnLinux(string name)
     {
-        var handle = Libc.Open(GetPath(name), Libc.OpenReadOnlyCloseOnExec | Libc.OpenCreate);
-        if (Libc.Flock(handle, Libc.LockExclusive | Libc.LockNonBlocking) == 0)
+        var handle = Libc.Open(GetPath(name), Libc.OpenReadOnlyCloseOnExecFlags | Libc.OpenCreateFlag);
+        if (Libc.Flock(handle, Libc.FlockExclusiveFlag | Libc.FlockNonBlockingFlag) == 0)
         {
             return handle;
         }
@@ -161,10 +161,10 @@ public sealed class PosixDisk : IDisk
     }
 
     private SafeFileHandle OpenHandle(string name, FileMode mode, FileAccess access, FileShare share = ShareAll) =>
-        WrapAccessDenied(GetPath(name), path => File.OpenHandle(path, mode, access, share));
+        RunMappingAccessDeniedToIOException(GetPath(name), path => File.OpenHandle(path, mode, access, share));
 
     private string GetPath(string name) =>
         Path.GetFileName(name) == name && name.Length > 0
-            ? Path.Combine(_directory, name)
+            ? Path.Combine(_directoryPath, name)
             : throw new ArgumentException($"'{name}' is not a plain file name.", nameof(name));
 }

@@ -21,11 +21,11 @@ public abstract class CorruptFileException : StorageException
         : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")
     {
         Offset = offset;
-        Summary = $"'{file}' is damaged at offset {offset}: {reason}.";
+        MessageWithoutAdvice = $"'{file}' is damaged at offset {offset}: {reason}.";
     }
 
     /// <summary>The first sentence of the message: what is damaged, without what to do.</summary>
-    public string Summary { get; }
+    public string MessageWithoutAdvice { get; }
 
     /// <summary>Where in the file the damage starts, in bytes.</summary>
     public long Offset { get; }

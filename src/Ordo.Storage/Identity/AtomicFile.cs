@@ -11,7 +11,7 @@ public static class AtomicFile
     /// <summary>The most that such a file may hold: a few pages, read into memory without a thought.</summary>
     public const int MaxBytes = 64 * 1024;
 
-    private const int HeaderSize = FilePrefix.Size + 8;
+    private const int HeaderSize = FileFormatHeader.Size + 8;
 
     /// <summary>Replaces the content durably. When there is no room, the old content is untouched.</summary>
     public static void Save(IDisk disk, string name, ReadOnlySpan<byte> content)
@@ -19,10 +19,10 @@ public static class AtomicFile
         ArgumentNullException.ThrowIfNull(disk);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(content.Length, MaxBytes);
         var bytes = new byte[HeaderSize + content.Length];
-        FilePrefix.AtomicFilePrefix.Write(bytes);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(FilePrefix.Size), content.Length);
+        FileFormatHeader.AtomicFileFormat.Write(bytes);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(FileFormatHeader.Size), content.Length);
         content.CopyTo(bytes.AsSpan(HeaderSize));
-        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4), ComputeChecksum(bytes));
+        BinaryPrimitives.WriteUInt32LittleEndian(bytes.AsSpan(FileFormatHeader.Size + 4), ComputeChecksum(bytes));
 
         var temporary = TemporaryFileName.GetName(name);
         disk.DeleteFile(temporary);
@@ -48,7 +48,7 @@ public static class AtomicFile
         using var file = disk.OpenFile(name, FileAccess.Read);
         var bytes = new byte[Math.Min(file.Length, HeaderSize + MaxBytes)];
         var read = file.Read(0, bytes);
-        if (!FilePrefix.AtomicFilePrefix.IsValid(bytes.AsSpan(0, read), name))
+        if (!FileFormatHeader.AtomicFileFormat.MatchesMagicAndVersion(bytes.AsSpan(0, read), name))
         {
             throw new CorruptAtomicFileException(name, 0, "it does not start as such a file does");
         }
@@ -56,18 +56,23 @@ public static class AtomicFile
         if (
             read < HeaderSize
             || read != file.Length
-            || BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(FilePrefix.Size)) != read - HeaderSize
-            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(FilePrefix.Size + 4)) != ComputeChecksum(bytes)
+            || BinaryPrimitives.ReadInt32LittleEndian(bytes.AsSpan(FileFormatHeader.Size)) != read - HeaderSize
+            || BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(FileFormatHeader.Size + 4))
+                != ComputeChecksum(bytes)
         )
         {
-            throw new CorruptAtomicFileException(name, FilePrefix.Size, "length or checksum do not fit the content");
+            throw new CorruptAtomicFileException(
+                name,
+                FileFormatHeader.Size,
+                "length or checksum do not fit the content"
+            );
         }
 
         return bytes[HeaderSize..];
     }
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> file) =>
-        Crc32C.Compute(file[HeaderSize..], Crc32C.Compute(file.Slice(FilePrefix.Size, 4)));
+        Crc32C.Compute(file[HeaderSize..], Crc32C.Compute(file.Slice(FileFormatHeader.Size, 4)));
 }
 
 /// <summary>

@@ -35,7 +35,7 @@ public static class LogInspector
             yield return items.Current;
         }
 
-        if (scanner.HeaderError is { } headerError)
+        if (scanner.SegmentHeaderError is { } headerError)
         {
             yield return new LogErrorItem(headerError.FileName, 0, headerError);
         }

@@ -9,7 +9,7 @@ public sealed record ScannedSegment(
     StorageIdentity Identity,
     ulong SegmentGeneration,
     ulong FirstRecordNumber,
-    long SegmentBytes
+    long SegmentSizeBytes
 ) : LogScanItem(FileName, 0);
 
 /// <summary>A whole record.</summary>

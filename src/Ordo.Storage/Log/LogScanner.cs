@@ -16,17 +16,18 @@ internal sealed class LogScanner
     public LogScanner(IDisk disk, StorageIdentity? expected)
     {
         _disk = disk;
-        HeaderError = ReadHeaders(expected);
+        SegmentHeaderError = ReadHeaders(expected);
     }
 
     /// <summary>Why the segments after <see cref="Segments"/> cannot be read; null when all can.</summary>
-    public StorageException? HeaderError { get; }
+    public StorageException? SegmentHeaderError { get; }
 
     /// <summary>The segments with sound headers, oldest first, without a gap.</summary>
     public IReadOnlyList<SegmentInfo> Segments => _segments;
 
     /// <summary>The bytes of the segment that was read last.</summary>
-    public ReadOnlySpan<byte> LastSegmentContent => _segmentBuffer.AsSpan(0, (int)_segments[^1].Header.SegmentBytes);
+    public ReadOnlySpan<byte> LastSegmentContent =>
+        _segmentBuffer.AsSpan(0, (int)_segments[^1].Header.SegmentSizeBytes);
 
     /// <summary>Walks through all segments with sound headers, up to a <see cref="CorruptLogException"/>.</summary>
     public IEnumerable<LogScanItem> Scan()
@@ -40,13 +41,13 @@ internal sealed class LogScanner
                 header.Identity,
                 header.Generation,
                 header.FirstRecordNumber,
-                header.SegmentBytes
+                header.SegmentSizeBytes
             );
             LoadSegment(_segments[i]);
             var offset = SegmentHeader.Size;
             while (TryReadRecord(header, offset, number, out var record))
             {
-                var payload = _segmentBuffer.AsMemory(offset + RecordHeader.Size, record.PayloadBytes);
+                var payload = _segmentBuffer.AsMemory(offset + RecordHeader.Size, record.PayloadLength);
                 yield return new ScannedRecord(
                     file,
                     offset,
@@ -55,7 +56,7 @@ internal sealed class LogScanner
                     record.LastFlushedRecordNumber,
                     payload
                 );
-                offset += record.RecordBytes;
+                offset += record.TotalRecordLength;
                 number++;
             }
 
@@ -63,7 +64,7 @@ internal sealed class LogScanner
             {
                 VerifySegmentContinuity(_segments[i], offset, number, _segments[i + 1]);
             }
-            else if (HeaderError is null)
+            else if (SegmentHeaderError is null)
             {
                 yield return VerifyTail(_segments[i], offset, number);
             }
@@ -94,7 +95,7 @@ internal sealed class LogScanner
     private LogEndItem VerifyTail(SegmentInfo segment, int offset, ulong number)
     {
         var bytes = LastSegmentContent;
-        var seed = segment.Header.ChecksumSeed;
+        var seed = segment.Header.RecordChecksumSeed;
         var hasPartialRecord = RecordHeader.TryRead(bytes, offset, seed, out var torn) && torn.RecordNumber == number;
         var tornBytes = bytes[offset..].LastIndexOfAnyExcept((byte)0) + 1;
         for (
@@ -118,15 +119,15 @@ internal sealed class LogScanner
 
     private bool TryReadRecord(SegmentHeader segment, int offset, ulong number, out RecordHeader record)
     {
-        var bytes = _segmentBuffer.AsSpan(0, (int)segment.SegmentBytes);
-        return RecordHeader.TryRead(bytes, offset, segment.ChecksumSeed, out record)
+        var bytes = _segmentBuffer.AsSpan(0, (int)segment.SegmentSizeBytes);
+        return RecordHeader.TryRead(bytes, offset, segment.RecordChecksumSeed, out record)
             && record.RecordNumber == number
             && record.IsPayloadValid(bytes, offset);
     }
 
     private void LoadSegment(SegmentInfo segment)
     {
-        var length = (int)segment.Header.SegmentBytes;
+        var length = (int)segment.Header.SegmentSizeBytes;
         if (_segmentBuffer.Length < length)
         {
             _segmentBuffer = new byte[length];

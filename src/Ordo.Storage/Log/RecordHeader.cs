@@ -10,7 +10,7 @@ namespace Ordo.Storage;
 /// <param name="RecordNumber">The number of the record, one more than that of the record before, from 1.</param>
 /// <param name="LastFlushedRecordNumber">The number of the newest record that was flushed before this one was written.</param>
 internal readonly record struct RecordHeader(
-    int PayloadBytes,
+    int PayloadLength,
     uint PayloadChecksum,
     ulong RecordNumber,
     ulong LastFlushedRecordNumber
@@ -20,15 +20,15 @@ internal readonly record struct RecordHeader(
     public const int Alignment = 8;
     private const uint Magic = 0x4345524F; // "OREC"
 
-    public int RecordBytes => GetRecordBytes(PayloadBytes);
+    public int TotalRecordLength => GetTotalRecordLength(PayloadLength);
 
     /// <summary>The whole length of a record with such a payload: header, payload, padding.</summary>
-    public static int GetRecordBytes(int payloadBytes) => Size + AlignUp(payloadBytes);
+    public static int GetTotalRecordLength(int payloadBytes) => Size + AlignUp(payloadBytes);
 
     public void Write(Span<byte> bytes, uint segmentSeed, int offset)
     {
         BinaryPrimitives.WriteUInt32LittleEndian(bytes, Magic);
-        BinaryPrimitives.WriteInt32LittleEndian(bytes[8..], PayloadBytes);
+        BinaryPrimitives.WriteInt32LittleEndian(bytes[8..], PayloadLength);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[12..], PayloadChecksum);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[16..], RecordNumber);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[24..], LastFlushedRecordNumber);
@@ -69,14 +69,14 @@ internal readonly record struct RecordHeader(
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[24..])
         );
         return header.LastFlushedRecordNumber < header.RecordNumber
-            && header.PayloadBytes >= 0
-            && header.PayloadBytes <= remainingBytes - Size
-            && header.RecordBytes <= remainingBytes;
+            && header.PayloadLength >= 0
+            && header.PayloadLength <= remainingBytes - Size
+            && header.TotalRecordLength <= remainingBytes;
     }
 
     /// <summary>Whether payload and padding of a record at an offset are what the header says.</summary>
     public bool IsPayloadValid(ReadOnlySpan<byte> segment, int offset) =>
-        Crc32C.Compute(segment.Slice(offset + Size, RecordBytes - Size)) == PayloadChecksum;
+        Crc32C.Compute(segment.Slice(offset + Size, TotalRecordLength - Size)) == PayloadChecksum;
 
     private static int AlignUp(int bytes) => (bytes + (Alignment - 1)) & -Alignment;
 

@@ -5,7 +5,7 @@ namespace Ordo.Storage;
 /// <summary>Checks the records of a segment while its bytes pass by, in pieces of any size.</summary>
 internal sealed class RecordVerifier(string file, SegmentHeader segment)
 {
-    private readonly uint _checksumSeed = segment.ChecksumSeed;
+    private readonly uint _checksumSeed = segment.RecordChecksumSeed;
     private RecordHeader _recordHeader;
     private int _recordOffset; // Of the record that is being read;
     private int _remainingRecordBytes = -1; // so much of it is still to come. Less than 0: none is begun.
@@ -33,7 +33,7 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
         {
             if (!IsInsideRecord)
             {
-                BeginRecord(bytes);
+                ReadAndVerifyRecordHeader(bytes);
                 bytes = bytes[RecordHeader.Size..];
             }
 
@@ -47,18 +47,18 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
                 return;
             }
 
-            EndRecord();
+            VerifyChecksumAndFinishRecord();
         }
     }
 
-    private void BeginRecord(ReadOnlySpan<byte> bytes)
+    private void ReadAndVerifyRecordHeader(ReadOnlySpan<byte> bytes)
     {
         _recordOffset = NextReadOffset;
         if (
             !RecordHeader.TryRead(
                 bytes,
                 NextReadOffset,
-                segment.SegmentBytes - NextReadOffset,
+                segment.SegmentSizeBytes - NextReadOffset,
                 _checksumSeed,
                 out _recordHeader
             )
@@ -69,11 +69,11 @@ internal sealed class RecordVerifier(string file, SegmentHeader segment)
         }
 
         NextReadOffset += RecordHeader.Size;
-        _remainingRecordBytes = _recordHeader.RecordBytes - RecordHeader.Size;
+        _remainingRecordBytes = _recordHeader.TotalRecordLength - RecordHeader.Size;
         _runningChecksum = 0;
     }
 
-    private void EndRecord()
+    private void VerifyChecksumAndFinishRecord()
     {
         if (_runningChecksum != _recordHeader.PayloadChecksum)
         {

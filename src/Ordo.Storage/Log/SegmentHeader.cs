@@ -17,7 +17,7 @@ internal readonly record struct SegmentHeader(
     StorageIdentity Identity,
     ulong Generation,
     ulong FirstRecordNumber,
-    long SegmentBytes
+    long SegmentSizeBytes
 )
 {
     /// <summary>The encoded length, and the offset of the first record.</summary>
@@ -25,12 +25,12 @@ internal readonly record struct SegmentHeader(
 
     public const int FirstRecordNumberOffset = 48;
 
-    private const int IdentityOffset = FilePrefix.Size;
+    private const int IdentityOffset = FileFormatHeader.Size;
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
     private const int GenerationOffset = ChecksumOffset + 4;
 
     /// <summary>What the checksum of each record of this segment starts from: cluster, member and generation.</summary>
-    public uint ChecksumSeed
+    public uint RecordChecksumSeed
     {
         get
         {
@@ -42,11 +42,11 @@ internal readonly record struct SegmentHeader(
 
     public void Write(Span<byte> bytes)
     {
-        FilePrefix.SegmentFilePrefix.Write(bytes);
+        FileFormatHeader.WalSegmentFormat.Write(bytes);
         Identity.Write(bytes[IdentityOffset..]);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[GenerationOffset..], Generation);
         BinaryPrimitives.WriteUInt64LittleEndian(bytes[FirstRecordNumberOffset..], FirstRecordNumber);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..], SegmentBytes);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..], SegmentSizeBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
@@ -55,7 +55,7 @@ internal readonly record struct SegmentHeader(
     {
         header = default;
         if (
-            !FilePrefix.SegmentFilePrefix.IsValid(bytes, file)
+            !FileFormatHeader.WalSegmentFormat.MatchesMagicAndVersion(bytes, file)
             || bytes.Length < Size
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )
@@ -69,7 +69,7 @@ internal readonly record struct SegmentHeader(
             BinaryPrimitives.ReadUInt64LittleEndian(bytes[FirstRecordNumberOffset..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[(FirstRecordNumberOffset + 8)..])
         );
-        return header.FirstRecordNumber > 0 && header.SegmentBytes is >= Size and <= WalOptions.MaxSegmentBytes;
+        return header.FirstRecordNumber > 0 && header.SegmentSizeBytes is >= Size and <= WalOptions.MaxSegmentBytes;
     }
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>

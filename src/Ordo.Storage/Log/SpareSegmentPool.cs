@@ -13,7 +13,7 @@ internal sealed class SpareSegmentPool : IDisposable
     private static readonly byte[] Zeros = new byte[PreallocationChunkBytes];
 
     private readonly IDisk _disk;
-    private readonly int _segmentBytes;
+    private readonly int _segmentSizeBytes;
     private readonly Queue<string> _readyFileNames = [];
     private ulong _nextFileNumber;
     private string? _preallocatingFileName;
@@ -24,7 +24,7 @@ internal sealed class SpareSegmentPool : IDisposable
     public SpareSegmentPool(IDisk disk, int segmentBytes)
     {
         _disk = disk;
-        _segmentBytes = segmentBytes;
+        _segmentSizeBytes = segmentBytes;
         foreach (var name in disk.ListFiles())
         {
             if (SegmentFileName.TryParseSpare(name, out var number))
@@ -37,17 +37,17 @@ internal sealed class SpareSegmentPool : IDisposable
 
     public bool HasSpare => _readyFileNames.Count > 0;
 
-    public long DiskUsageBytes => ((long)_readyFileNames.Count * _segmentBytes) + _preallocatedBytes;
+    public long DiskUsageBytes => ((long)_readyFileNames.Count * _segmentSizeBytes) + _preallocatedBytes;
 
     /// <summary>Does one step of what is left to do.</summary>
-    public SpareSegmentState Preallocate()
+    public SpareSegmentState PreallocateNextChunkIfNeeded()
     {
         if (HasSpare)
         {
             return SpareSegmentState.Ready;
         }
 
-        if (_disk.FreeBytes < _segmentBytes - _preallocatedBytes)
+        if (_disk.FreeBytes < _segmentSizeBytes - _preallocatedBytes)
         {
             AbortPreallocation();
             return SpareSegmentState.DiskFull;
@@ -83,9 +83,9 @@ internal sealed class SpareSegmentPool : IDisposable
     /// <summary>
     /// Takes back a released segment, or deletes it when it is of no use or enough wait already. Durable on return.
     /// </summary>
-    public void Recycle(string segment, long segmentBytes, bool isIntact)
+    public void RecycleOrDeleteSegment(string segment, long segmentBytes, bool isIntact)
     {
-        if (isIntact && _readyFileNames.Count < WalOptions.MaxSpareSegments && segmentBytes == _segmentBytes)
+        if (isIntact && _readyFileNames.Count < WalOptions.MaxSpareSegments && segmentBytes == _segmentSizeBytes)
         {
             AbortPreallocation();
             var spare = SegmentFileName.ForSpare(_nextFileNumber++);
@@ -105,7 +105,7 @@ internal sealed class SpareSegmentPool : IDisposable
     private void ReuseOrDelete(string name)
     {
         using var file = _disk.OpenFile(name);
-        if (file.Length == _segmentBytes && _readyFileNames.Count < WalOptions.MaxSpareSegments)
+        if (file.Length == _segmentSizeBytes && _readyFileNames.Count < WalOptions.MaxSpareSegments)
         {
             MakeLengthDurable(file);
             _readyFileNames.Enqueue(name);
@@ -121,8 +121,8 @@ internal sealed class SpareSegmentPool : IDisposable
         // The process before may have died of a failed flush of this very file. Then the system shows its length and
         // may never write it: only a new write at its end, of the byte that is there, makes the flush mean something.
         Span<byte> last = stackalloc byte[1];
-        file.Read(_segmentBytes - 1, last);
-        file.Write(_segmentBytes - 1, last);
+        file.Read(_segmentSizeBytes - 1, last);
+        file.Write(_segmentSizeBytes - 1, last);
         file.Flush();
     }
 
@@ -130,18 +130,18 @@ internal sealed class SpareSegmentPool : IDisposable
     {
         _preallocatingFileName ??= SegmentFileName.ForSpare(_nextFileNumber++);
         _preallocatingFile ??= _disk.CreateFile(_preallocatingFileName);
-        var count = Math.Min(PreallocationChunkBytes, _segmentBytes - _preallocatedBytes);
+        var count = Math.Min(PreallocationChunkBytes, _segmentSizeBytes - _preallocatedBytes);
         _preallocatingFile.Write(_preallocatedBytes, Zeros.AsSpan(0, count));
         _preallocatingFile.Flush();
         _preallocatedBytes += count;
-        if (_preallocatedBytes < _segmentBytes)
+        if (_preallocatedBytes < _segmentSizeBytes)
         {
             return SpareSegmentState.Preallocating;
         }
 
         _preallocatingFile.Dispose();
         _readyFileNames.Enqueue(_preallocatingFileName);
-        ResetPreallocation();
+        ClearPreallocationState();
         return SpareSegmentState.Ready;
     }
 
@@ -150,12 +150,12 @@ internal sealed class SpareSegmentPool : IDisposable
         if (_preallocatingFileName is { } name)
         {
             _preallocatingFile?.Dispose();
-            ResetPreallocation();
+            ClearPreallocationState();
             _disk.DeleteFile(name);
         }
     }
 
-    private void ResetPreallocation()
+    private void ClearPreallocationState()
     {
         _preallocatingFile = null;
         _preallocatingFileName = null;

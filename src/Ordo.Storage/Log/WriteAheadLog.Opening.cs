@@ -31,7 +31,7 @@ public sealed partial class WriteAheadLog
         ArgumentNullException.ThrowIfNull(onRecord);
         options.Validate();
         var scanner = new LogScanner(disk, identity);
-        if (scanner.HeaderError is { } error)
+        if (scanner.SegmentHeaderError is { } error)
         {
             throw error;
         }
@@ -67,7 +67,7 @@ public sealed partial class WriteAheadLog
 
     private void StartFirstSegment()
     {
-        while (_spareSegments.Preallocate() is var state && state != SpareSegmentState.Ready)
+        while (_spareSegments.PreallocateNextChunkIfNeeded() is var state && state != SpareSegmentState.Ready)
         {
             if (state == SpareSegmentState.DiskFull)
             {

@@ -24,7 +24,8 @@ public sealed partial class WriteAheadLog
             var header = ReadSegmentHeader(name);
             var verifier = new RecordVerifier(name, header);
             while (
-                GetEndRecordNumber(header) is var end && (verifier.IsInsideRecord || verifier.NextRecordNumber < end)
+                GetFlushedEndRecordNumber(header) is var end
+                && (verifier.IsInsideRecord || verifier.NextRecordNumber < end)
             )
             {
                 var offset = verifier.NextReadOffset;
@@ -44,7 +45,7 @@ public sealed partial class WriteAheadLog
     }
 
     /// <summary>The first record that is not in a segment, or is not flushed yet.</summary>
-    private ulong GetEndRecordNumber(in SegmentHeader segment)
+    private ulong GetFlushedEndRecordNumber(in SegmentHeader segment)
     {
         var flushed = FlushedRecordNumber;
         Interlocked.MemoryBarrier(); // What is flushed later may be in the next segment.

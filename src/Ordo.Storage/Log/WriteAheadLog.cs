@@ -48,8 +48,8 @@ public sealed partial class WriteAheadLog : IDisposable
         _closedSegments.TryPeek(out var oldest) ? oldest.Header.Generation : ActiveSegmentGeneration;
 
     public long DiskUsageBytes =>
-        _closedSegments.Sum(segment => segment.Header.SegmentBytes)
-        + ActiveSegment.Header.SegmentBytes
+        _closedSegments.Sum(segment => segment.Header.SegmentSizeBytes)
+        + ActiveSegment.Header.SegmentSizeBytes
         + _spareSegments.DiskUsageBytes;
 
     private SegmentWriter ActiveSegment => _activeSegment ?? throw new ObjectDisposedException(nameof(WriteAheadLog));
@@ -63,7 +63,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>
     /// Empties a writer and leaves room for the head of a record: its payload is then encoded where it is written from.
     /// </summary>
-    public static void StartRecord(ByteWriter record)
+    public static void ResetBufferAndReserveHeader(ByteWriter record)
     {
         ArgumentNullException.ThrowIfNull(record);
         record.Clear();
@@ -73,13 +73,13 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>Writes a record with a copy of the payload. See <see cref="Write(ByteWriter)"/>.</summary>
     public WalPosition Write(ReadOnlySpan<byte> payload)
     {
-        StartRecord(_recordBuffer);
+        ResetBufferAndReserveHeader(_recordBuffer);
         _recordBuffer.WriteBytes(payload);
         return Write(_recordBuffer);
     }
 
     /// <summary>
-    /// Writes the record that was started with <see cref="StartRecord"/>. It must be flushed before the next one.
+    /// Writes the record that was started with <see cref="ResetBufferAndReserveHeader"/>. It must be flushed before the next one.
     /// </summary>
     /// <exception cref="DiskFullException">
     /// There is no room for a new segment. Nothing was written and the log goes on.
@@ -112,7 +112,7 @@ public sealed partial class WriteAheadLog : IDisposable
 
         LastRecordNumber++;
         _isLastRecordEmpty = payloadBytes == 0;
-        _lastRecordBytes = RecordHeader.GetRecordBytes(payloadBytes);
+        _lastRecordBytes = RecordHeader.GetTotalRecordLength(payloadBytes);
         return new WalPosition(LastRecordNumber, ActiveSegmentGeneration);
     }
 
@@ -147,7 +147,7 @@ public sealed partial class WriteAheadLog : IDisposable
     /// </summary>
     /// <remarks>The loss of the newest record cannot be told from a torn tail; with another behind it, it is as safe as
     /// the rest. To be called when the log has been idle for a while and before a graceful stop.</remarks>
-    public void AppendTailMarker()
+    public void AppendAndFlushEmptyTailRecord()
     {
         ThrowIfFailed();
         if (!_isLastRecordEmpty && !NeedsNewSegment(0))
@@ -159,7 +159,7 @@ public sealed partial class WriteAheadLog : IDisposable
 
     /// <summary>Whether a record with such a payload will be the first of a new segment.</summary>
     public bool NeedsNewSegment(int payloadBytes) =>
-        RecordHeader.GetRecordBytes(payloadBytes) > ActiveSegment.RemainingBytes
+        RecordHeader.GetTotalRecordLength(payloadBytes) > ActiveSegment.RemainingBytes
         || (IsActiveSegmentCorrupt && _spareSegments.HasSpare);
 
     /// <summary>
@@ -169,7 +169,8 @@ public sealed partial class WriteAheadLog : IDisposable
         _failure is null
         && (
             _spareSegments.HasSpare
-            || RecordHeader.GetRecordBytes(payloadBytes) + _options.DiskFullReserveBytes <= ActiveSegment.RemainingBytes
+            || RecordHeader.GetTotalRecordLength(payloadBytes) + _options.DiskFullReserveBytes
+                <= ActiveSegment.RemainingBytes
         );
 
     /// <summary>
@@ -179,7 +180,7 @@ public sealed partial class WriteAheadLog : IDisposable
     {
         while (!HasCapacityFor(payloadBytes))
         {
-            if (PreallocateSpareSegment() == SpareSegmentState.DiskFull)
+            if (PreallocateSpareSegmentChunk() == SpareSegmentState.DiskFull)
             {
                 return useReserve && !NeedsNewSegment(payloadBytes);
             }
@@ -194,12 +195,12 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <remarks>
     /// To be called when no record waits, until it is <see cref="SpareSegmentState.Ready"/>, and now and then on a full disk.
     /// </remarks>
-    public SpareSegmentState PreallocateSpareSegment()
+    public SpareSegmentState PreallocateSpareSegmentChunk()
     {
         ThrowIfFailed();
         try
         {
-            return _spareSegments.Preallocate();
+            return _spareSegments.PreallocateNextChunkIfNeeded();
         }
         catch (IOException failure)
         {
@@ -222,9 +223,9 @@ public sealed partial class WriteAheadLog : IDisposable
                 && !ContainsLastRecord(oldest)
             )
             {
-                _spareSegments.Recycle(
+                _spareSegments.RecycleOrDeleteSegment(
                     oldest.FileName,
-                    oldest.Header.SegmentBytes,
+                    oldest.Header.SegmentSizeBytes,
                     isIntact: oldest.Header.Generation != Volatile.Read(ref _corruptSegmentGeneration)
                 );
                 _closedSegments.Dequeue();
@@ -257,7 +258,7 @@ public sealed partial class WriteAheadLog : IDisposable
             LastRecordNumber + 1,
             _options.SegmentBytes
         );
-        while (PreallocateSpareSegment() is var state && state != SpareSegmentState.Ready)
+        while (PreallocateSpareSegmentChunk() is var state && state != SpareSegmentState.Ready)
         {
             if (state == SpareSegmentState.DiskFull)
             {
@@ -298,13 +299,13 @@ public sealed partial class WriteAheadLog : IDisposable
     /// <summary>The segment that is written to.</summary>
     private sealed class SegmentWriter(IDiskFile file, SegmentHeader header, int writeOffset)
     {
-        private readonly uint _checksumSeed = header.ChecksumSeed;
+        private readonly uint _checksumSeed = header.RecordChecksumSeed;
 
         public IDiskFile File { get; } = file;
 
         public SegmentHeader Header { get; } = header;
 
-        public long RemainingBytes => Header.SegmentBytes - WriteOffset;
+        public long RemainingBytes => Header.SegmentSizeBytes - WriteOffset;
 
         private int WriteOffset { get; set; } = writeOffset;
 
@@ -312,7 +313,7 @@ public sealed partial class WriteAheadLog : IDisposable
         public void Append(ByteWriter record, ulong number, ulong lastFlushedRecordNumber)
         {
             var payloadBytes = record.Length - RecordHeader.Size;
-            record.AppendSpan(RecordHeader.GetRecordBytes(payloadBytes) - record.Length).Clear();
+            record.AppendSpan(RecordHeader.GetTotalRecordLength(payloadBytes) - record.Length).Clear();
             var payloadChecksum = Crc32C.Compute(record.WrittenSpan[RecordHeader.Size..]);
             new RecordHeader(payloadBytes, payloadChecksum, number, lastFlushedRecordNumber).Write(
                 record.GetWrittenSlice(0, RecordHeader.Size),

@@ -12,16 +12,19 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
     /// <summary>
     /// The state bytes in each block but the last: one read, and little to check again when a part is sent.
     /// </summary>
-    public const int BlockBytes = 256 * 1024;
+    public const int BlockPayloadBytes = 256 * 1024;
 
     public const int ChecksumBytes = 4;
-    public const int BlockWithChecksumBytes = BlockBytes + ChecksumBytes;
+    public const int BlockWithChecksumBytes = BlockPayloadBytes + ChecksumBytes;
 
-    private const int IdentityOffset = FilePrefix.Size;
+    private const int IdentityOffset = FileFormatHeader.Size;
     private const int ChecksumOffset = IdentityOffset + StorageIdentity.Size;
-    private const int IndexOffset = ChecksumOffset + ChecksumBytes;
+    private const int LastIncludedIndexOffset = ChecksumOffset + ChecksumBytes;
 
-    public long FileBytes => Size + Info.StateBytes + ((Info.StateBytes + BlockBytes - 1) / BlockBytes * ChecksumBytes);
+    public long ExpectedFileLength =>
+        Size
+        + Info.StateSizeBytes
+        + ((Info.StateSizeBytes + BlockPayloadBytes - 1) / BlockPayloadBytes * ChecksumBytes);
 
     /// <summary>
     /// What the checksum of a block starts from: to whom it belongs, which snapshot, and the number of the block.
@@ -37,11 +40,11 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
 
     public void Write(Span<byte> bytes)
     {
-        FilePrefix.SnapshotFilePrefix.Write(bytes);
+        FileFormatHeader.SnapshotFormat.Write(bytes);
         Identity.Write(bytes[IdentityOffset..]);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[IndexOffset..], Info.Index);
-        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(IndexOffset + 8)..], Info.Term);
-        BinaryPrimitives.WriteInt64LittleEndian(bytes[(IndexOffset + 16)..], Info.StateBytes);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[LastIncludedIndexOffset..], Info.LastIncludedIndex);
+        BinaryPrimitives.WriteUInt64LittleEndian(bytes[(LastIncludedIndexOffset + 8)..], Info.LastIncludedTerm);
+        BinaryPrimitives.WriteInt64LittleEndian(bytes[(LastIncludedIndexOffset + 16)..], Info.StateSizeBytes);
         BinaryPrimitives.WriteUInt32LittleEndian(bytes[ChecksumOffset..], ComputeChecksum(bytes));
     }
 
@@ -50,7 +53,7 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
     {
         header = default;
         if (
-            !FilePrefix.SnapshotFilePrefix.IsValid(bytes, file)
+            !FileFormatHeader.SnapshotFormat.MatchesMagicAndVersion(bytes, file)
             || bytes.Length < Size
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[ChecksumOffset..]) != ComputeChecksum(bytes)
         )
@@ -59,14 +62,14 @@ internal readonly record struct SnapshotHeader(StorageIdentity Identity, Snapsho
         }
 
         var info = new SnapshotInfo(
-            BinaryPrimitives.ReadUInt64LittleEndian(bytes[IndexOffset..]),
-            BinaryPrimitives.ReadUInt64LittleEndian(bytes[(IndexOffset + 8)..]),
-            BinaryPrimitives.ReadInt64LittleEndian(bytes[(IndexOffset + 16)..])
+            BinaryPrimitives.ReadUInt64LittleEndian(bytes[LastIncludedIndexOffset..]),
+            BinaryPrimitives.ReadUInt64LittleEndian(bytes[(LastIncludedIndexOffset + 8)..]),
+            BinaryPrimitives.ReadInt64LittleEndian(bytes[(LastIncludedIndexOffset + 16)..])
         );
         header = new SnapshotHeader(StorageIdentity.Read(bytes[IdentityOffset..]), info);
-        return info.StateBytes is >= 0 and < long.MaxValue / 2 && info.FileName == file;
+        return info.StateSizeBytes is >= 0 and < long.MaxValue / 2 && info.FileName == file;
     }
 
     private static uint ComputeChecksum(ReadOnlySpan<byte> bytes) =>
-        Crc32C.Compute(bytes[IndexOffset..Size], Crc32C.Compute(bytes[..ChecksumOffset]));
+        Crc32C.Compute(bytes[LastIncludedIndexOffset..Size], Crc32C.Compute(bytes[..ChecksumOffset]));
 }

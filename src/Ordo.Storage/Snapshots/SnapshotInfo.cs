@@ -3,13 +3,13 @@ using System.Globalization;
 namespace Ordo.Storage;
 
 /// <summary>Which snapshot it is.</summary>
-public sealed record SnapshotInfo(ulong Index, ulong Term, long StateBytes)
+public sealed record SnapshotInfo(ulong LastIncludedIndex, ulong LastIncludedTerm, long StateSizeBytes)
 {
     private const string FileNamePrefix = "snapshot-";
     private const string FileNameSuffix = ".snap";
     private const int HexDigitCount = 16;
 
-    internal string FileName => GetFileName(Index, Term);
+    internal string FileName => GetFileName(LastIncludedIndex, LastIncludedTerm);
 
     internal static string GetFileName(ulong index, ulong term) =>
         $"{FileNamePrefix}{index:x16}-{term:x16}{FileNameSuffix}";

@@ -29,11 +29,11 @@ public sealed class SnapshotReader : IDisposable
     public int Read(long offset, Span<byte> buffer)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(offset);
-        var total = (int)Math.Clamp(Info.StateBytes - offset, 0, buffer.Length);
+        var total = (int)Math.Clamp(Info.StateSizeBytes - offset, 0, buffer.Length);
         for (var copied = 0; copied < total; )
         {
-            var (block, start) = Math.DivRem(offset + copied, SnapshotHeader.BlockBytes);
-            var part = LoadBlock(block)[(int)start..];
+            var (block, start) = Math.DivRem(offset + copied, SnapshotHeader.BlockPayloadBytes);
+            var part = LoadAndVerifyBlock(block)[(int)start..];
             part = part[..Math.Min(part.Length, total - copied)];
             part.CopyTo(buffer[copied..]);
             copied += part.Length;
@@ -47,9 +47,13 @@ public sealed class SnapshotReader : IDisposable
 
     public void Dispose() => _file.Dispose();
 
-    private ReadOnlySpan<byte> LoadBlock(long block)
+    private ReadOnlySpan<byte> LoadAndVerifyBlock(long block)
     {
-        var length = (int)Math.Min(SnapshotHeader.BlockBytes, Info.StateBytes - (block * SnapshotHeader.BlockBytes));
+        var length = (int)
+            Math.Min(
+                SnapshotHeader.BlockPayloadBytes,
+                Info.StateSizeBytes - (block * SnapshotHeader.BlockPayloadBytes)
+            );
         if (_loadedBlockIndex == block)
         {
             return _blockBuffer.AsSpan(0, length);
@@ -58,7 +62,12 @@ public sealed class SnapshotReader : IDisposable
         _loadedBlockIndex = -1;
         var stored = _blockBuffer.AsSpan(0, length + SnapshotHeader.ChecksumBytes);
         var offset = SnapshotHeader.GetBlockOffset(block);
-        var seed = SnapshotHeader.ComputeBlockChecksumSeed(_identity, Info.Index, Info.Term, block);
+        var seed = SnapshotHeader.ComputeBlockChecksumSeed(
+            _identity,
+            Info.LastIncludedIndex,
+            Info.LastIncludedTerm,
+            block
+        );
         if (
             _file.Read(offset, stored) != stored.Length
             || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Compute(stored[..length], seed)

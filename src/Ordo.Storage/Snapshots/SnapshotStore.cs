@@ -37,7 +37,7 @@ public sealed class SnapshotStore
         var latest = disk.ListFiles().LastOrDefault(SnapshotInfo.IsSnapshotFileName);
         if (latest is not null)
         {
-            store._latest = store.ReadHeader(latest);
+            store._latest = store.ReadAndVerifyHeader(latest);
         }
 
         foreach (var unfinished in disk.ListFiles().Where(IsTemporarySnapshotFile))
@@ -52,7 +52,7 @@ public sealed class SnapshotStore
     /// <summary>Starts a snapshot; the writer takes the state piece by piece.</summary>
     public SnapshotWriter CreateWriter(ulong index, ulong term)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(index, Latest?.Index ?? 0);
+        ArgumentOutOfRangeException.ThrowIfLessThan(index, Latest?.LastIncludedIndex ?? 0);
         return new SnapshotWriter(this, _disk, _identity, index, term);
     }
 
@@ -93,8 +93,8 @@ public sealed class SnapshotStore
             yield break;
         }
 
-        ReadHeader(reader.Info.FileName);
-        for (var offset = 0L; offset < reader.Info.StateBytes && Latest == reader.Info; offset += buffer.Length) // One that is replaced keeps its room while it is open.
+        ReadAndVerifyHeader(reader.Info.FileName);
+        for (var offset = 0L; offset < reader.Info.StateSizeBytes && Latest == reader.Info; offset += buffer.Length) // One that is replaced keeps its room while it is open.
         {
             yield return ReadOrThrowCorrupt(reader, offset, buffer);
         }
@@ -127,7 +127,7 @@ public sealed class SnapshotStore
     private SnapshotReader OpenReader(SnapshotInfo info)
     {
         var file = _disk.OpenFile(info.FileName, FileAccess.Read);
-        var expected = new SnapshotHeader(_identity, info).FileBytes;
+        var expected = new SnapshotHeader(_identity, info).ExpectedFileLength;
         if (file.Length == expected)
         {
             return new SnapshotReader(file, _identity, info);
@@ -150,7 +150,7 @@ public sealed class SnapshotStore
         }
     }
 
-    private SnapshotInfo ReadHeader(string name)
+    private SnapshotInfo ReadAndVerifyHeader(string name)
     {
         var bytes = new byte[SnapshotHeader.Size];
         using var file = _disk.OpenFile(name, FileAccess.Read);

@@ -43,7 +43,7 @@ public sealed class SnapshotWriter : IDisposable
 
     public ulong LastIncludedTerm { get; }
 
-    public long Length => (_blocksWritten * SnapshotHeader.BlockBytes) + _bufferedBytes;
+    public long Length => (_blocksWritten * SnapshotHeader.BlockPayloadBytes) + _bufferedBytes;
 
     /// <summary>Appends a piece of state of any length. After a failure the writer is of no more use.</summary>
     public void Write(ReadOnlySpan<byte> state)
@@ -51,11 +51,11 @@ public sealed class SnapshotWriter : IDisposable
         ObjectDisposedException.ThrowIf(_isClosed, this);
         while (!state.IsEmpty)
         {
-            var count = Math.Min(state.Length, SnapshotHeader.BlockBytes - _bufferedBytes);
+            var count = Math.Min(state.Length, SnapshotHeader.BlockPayloadBytes - _bufferedBytes);
             state[..count].CopyTo(_blockBuffer.AsSpan(_bufferedBytes));
             state = state[count..];
             _bufferedBytes += count;
-            if (_bufferedBytes == SnapshotHeader.BlockBytes)
+            if (_bufferedBytes == SnapshotHeader.BlockPayloadBytes)
             {
                 WriteBlock();
             }
@@ -66,7 +66,7 @@ public sealed class SnapshotWriter : IDisposable
     public SnapshotInfo Commit()
     {
         ObjectDisposedException.ThrowIf(_isClosed, this);
-        if (_store.Latest?.Index > LastIncludedIndex)
+        if (_store.Latest?.LastIncludedIndex > LastIncludedIndex)
         {
             throw new InvalidOperationException($"A newer snapshot than that at {LastIncludedIndex} is durable.");
         }

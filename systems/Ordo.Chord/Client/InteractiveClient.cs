@@ -72,7 +72,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
                     ReplCommand.Empty => Task.CompletedTask,
                     ReplCommand.Invalid invalid => PrintLineAsync(invalid.UsageHint),
                     ReplCommand.Connect connect => ConnectAsync(connect.Address, stop),
-                    ReplCommand.GetInfo => PrintInfoAsync(stop),
+                    ReplCommand.GetInfo => PrintNodeListOrFingerTableAsync(stop),
                     ReplCommand.Save save => RunIfConnectedToNodeAsync(node => SaveAsync(node, save, stop)),
                     ReplCommand.Find find => RunIfConnectedToNodeAsync(node => FindAsync(node, find.Key, stop)),
                     ReplCommand.Remove remove => RunIfConnectedToNodeAsync(node => RemoveAsync(node, remove.Key, stop)),
@@ -103,7 +103,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
         );
     }
 
-    private Task PrintInfoAsync(CancellationToken stop) =>
+    private Task PrintNodeListOrFingerTableAsync(CancellationToken stop) =>
         _connection switch
         {
             null => PrintLineAsync("You are not connected"),
@@ -113,7 +113,7 @@ internal sealed class InteractiveClient(TextReader input, TextWriter output) : I
 
     private async Task PrintNodesAsync(LegacyProtocolClient registry, CancellationToken stop)
     {
-        foreach (var entry in (await registry.GetChordInfoAsync(stop)).Info)
+        foreach (var entry in (await registry.GetRegisteredNodesAsync(stop)).Info)
         {
             PrintNodeEntry(entry);
         }

@@ -36,10 +36,10 @@ internal sealed class LegacyPeerConnection : IDisposable
         timeoutSource.CancelAfter(connectTimeout);
         try
         {
-            var type = await peer.GetConnectionTypeAsync(timeoutSource.Token);
-            if (type is LegacyProtocolStrings.RegistryConnectionType or LegacyProtocolStrings.NodeConnectionType)
+            var type = await peer.GetPeerTypeAsync(timeoutSource.Token);
+            if (type is LegacyProtocolStrings.RegistryPeerType or LegacyProtocolStrings.NodePeerType)
             {
-                var isRegistry = type == LegacyProtocolStrings.RegistryConnectionType;
+                var isRegistry = type == LegacyProtocolStrings.RegistryPeerType;
                 return (
                     new LegacyPeerConnection(
                         peer,

@@ -62,9 +62,9 @@ internal static class ReplCommandParser
     {
         var (straight, typographic) = (rest.IndexOf('"', 1), rest.AsSpan(1).IndexOfAny('\u201D', '\u201C') + 1);
         return rest[0] == '"'
-            ? (straight > 0 ? straight : ToIndexOrNotFound(typographic))
+            ? (straight > 0 ? straight : PositiveIndexOrMinusOne(typographic))
             : (typographic > 0 ? typographic : straight);
     }
 
-    private static int ToIndexOrNotFound(int position) => position > 0 ? position : -1;
+    private static int PositiveIndexOrMinusOne(int position) => position > 0 ? position : -1;
 }

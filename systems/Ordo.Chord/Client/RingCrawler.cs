@@ -17,7 +17,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     private const int MaxNodes = 4096;
 
     /// <summary>How many nodes are asked at once.</summary>
-    private const int MaxConcurrency = 32;
+    private const int MaxConcurrentProbes = 32;
 
     /// <summary>How many places with two claims are named.</summary>
     private const int MaxReportedIdCollisions = 3;
@@ -102,7 +102,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
                 null,
                 null,
                 nodeId.RingFraction,
-                probe.IsLive ? NodeDetails.LegacyKind : null
+                probe.HasResponded ? NodeDetails.LegacyKind : null
             );
     }
 
@@ -191,7 +191,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
                 probe => probe.Node.Id,
                 (_, claims) =>
                     claims
-                        .OrderByDescending(probe => probe.IsLive)
+                        .OrderByDescending(probe => probe.HasResponded)
                         .ThenBy(probe => probe.Node.Address, StringComparer.Ordinal)
                         .ToList()
             )
@@ -229,7 +229,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
             probe.Node.Address,
             probe.Description?.KeyCount,
             probe.Description?.ReplicaCount,
-            probe.IsLive ? NodeSummary.LiveState : NodeSummary.UnresponsiveState
+            probe.HasResponded ? NodeSummary.LiveState : NodeSummary.UnresponsiveState
         );
 
     private static NodeDetails ToNodeDetails(IdSpace space, NodeDescription node)
@@ -254,7 +254,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         );
     }
 
-    private static IEnumerable<FingerInfo> GetFingers(NodeDescription node)
+    private static IEnumerable<FingerGroupInfo> GetFingers(NodeDescription node)
     {
         foreach (var finger in node.Fingers)
         {
@@ -263,7 +263,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
                 && RingMessageCodec.ToNodeRef(finger.Node) is { } target
             )
             {
-                yield return new FingerInfo(
+                yield return new FingerGroupInfo(
                     finger.FirstIndex + 1,
                     finger.LastIndex + 1,
                     start.RingFraction,
@@ -307,7 +307,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
         {
             var toProbe = frontier.Take(MaxNodes - probes.Count).ToList();
             frontier = [];
-            foreach (var chunk in toProbe.Chunk(MaxConcurrency))
+            foreach (var chunk in toProbe.Chunk(MaxConcurrentProbes))
             {
                 foreach (
                     var probe in await Task.WhenAll(
@@ -330,7 +330,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     {
         if (client is null)
         {
-            return new NodeProbeResult(node, IsLive: false, Description: null);
+            return new NodeProbeResult(node, HasResponded: false, Description: null);
         }
 
         try
@@ -381,7 +381,7 @@ internal sealed class RingCrawler(HostAndPort seed) : IRingInspector, IDisposabl
     }
 
     /// <summary>What came of asking a node.</summary>
-    /// <param name="IsLive">Whether somebody answered who may be it.</param>
+    /// <param name="HasResponded">Whether somebody answered who may be it.</param>
     /// <param name="Description">What it tells of itself; null when it does not answer, or is of another make.</param>
-    private sealed record NodeProbeResult(NodeRef Node, bool IsLive, NodeDescription? Description);
+    private sealed record NodeProbeResult(NodeRef Node, bool HasResponded, NodeDescription? Description);
 }

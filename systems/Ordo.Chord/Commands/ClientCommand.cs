@@ -24,7 +24,7 @@ internal static class ClientCommand
             {
                 using var signals = new ShutdownSignals();
                 using var client = new InteractiveClient(StandardInput.Reader, Console.Out);
-                await client.RunAsync(parseResult.GetValue(address)?.ToString(), signals.Token);
+                await client.RunAsync(parseResult.GetValue(address)?.ToString(), signals.ShutdownToken);
                 return 0;
             }
         );

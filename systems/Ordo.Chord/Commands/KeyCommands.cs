@@ -115,7 +115,7 @@ internal static class KeyCommands
                     );
                 }
 
-                PrintResult(parseResult.GetValue(json), "saved", keyValue, response.Owner.Address);
+                PrintWriteResult(parseResult.GetValue(json), "saved", keyValue, response.Owner.Address);
                 return 0;
             }
         );
@@ -148,7 +148,7 @@ internal static class KeyCommands
                     throw new CommandException($"there is no text under '{keyValue}'.");
                 }
 
-                PrintResult(parseResult.GetValue(json), "removed", keyValue, response.Owner.Address);
+                PrintWriteResult(parseResult.GetValue(json), "removed", keyValue, response.Owner.Address);
                 return 0;
             }
         );
@@ -193,7 +193,7 @@ internal static class KeyCommands
     private static Argument<string> CreateKeyArgument() =>
         new("key") { Description = "Any text, the empty one included.", HelpName = "KEY" };
 
-    private static void PrintResult(bool json, string action, string key, string address)
+    private static void PrintWriteResult(bool json, string action, string key, string address)
     {
         if (json)
         {

@@ -11,14 +11,17 @@ namespace Ordo.Chord.Commands;
 /// </summary>
 internal static class NodeAddressOption
 {
-    private const string EnvironmentVariable = "ORDO_CHORD_NODE";
+    private const string EnvironmentVariableName = "ORDO_CHORD_NODE";
     private const string DefaultAddress = "127.0.0.1:7510";
 
     /// <summary>A node tries a lookup for five seconds. The rest is for start-up on a busy machine.</summary>
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(15);
 
     public static Option<HostAndPort?> Create() =>
-        CliOptions.AddressOption("--node", $"Any node of the ring. [{EnvironmentVariable}, default: {DefaultAddress}]");
+        CliOptions.AddressOption(
+            "--node",
+            $"Any node of the ring. [{EnvironmentVariableName}, default: {DefaultAddress}]"
+        );
 
     public static HostAndPort GetNodeAddress(this ParseResult parseResult, Option<HostAndPort?> option)
     {
@@ -27,13 +30,13 @@ internal static class NodeAddressOption
             return specified;
         }
 
-        var text = Environment.GetEnvironmentVariable(EnvironmentVariable) is { Length: > 0 } fromEnvironment
+        var text = Environment.GetEnvironmentVariable(EnvironmentVariableName) is { Length: > 0 } fromEnvironment
             ? fromEnvironment
             : DefaultAddress;
         return HostAndPort.TryParse(text, out var address)
             ? address
             : throw new CommandException(
-                $"{EnvironmentVariable} must be HOST:PORT, not '{text}'.",
+                $"{EnvironmentVariableName} must be HOST:PORT, not '{text}'.",
                 CommandException.UsageExitCode
             );
     }

@@ -37,7 +37,7 @@ internal static class NodeCommand
             MaxVirtualNodes
         );
         var web = CliOptions.IntegerOption("--web", "The port of its page, a picture of the ring.", 1, ushort.MaxValue);
-        var childOption = ParentWatcher.CreateOption();
+        var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "node",
             "Runs a node. Alone it begins a ring; with a registry, or --join, it comes onto one. Ctrl-C hands its keys to the next node and ends it.",
@@ -95,7 +95,7 @@ internal static class NodeCommand
     private static async Task<int> RunAsync(NodeServerOptions options, bool exitOnStdinClose)
     {
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var parentExited = ParentWatcher.Watch(exitOnStdinClose);
+        var parentExited = ParentWatcher.CreateStdinClosedToken(exitOnStdinClose);
         using var startupCancellation = CancellationTokenSource.CreateLinkedTokenSource(parentExited);
         using var signals = new ShutdownSignals(
             () =>
@@ -107,18 +107,18 @@ internal static class NodeCommand
         );
         try
         {
-            await using var server = await NodeServer.StartAsync(
+            await using var server = await NodeServer.StartAndJoinRingAsync(
                 options,
                 Console.Out,
                 StandardError.WriteLine,
                 startupCancellation.Token
             );
             if (
-                await Task.WhenAny(stopped.Task, server.Completion).WaitAsync(parentExited) is var completed
+                await Task.WhenAny(stopped.Task, server.EventLoopExitTask).WaitAsync(parentExited) is var completed
                 && completed == stopped.Task
             )
             {
-                await server.LeaveAsync();
+                await server.LeaveRingAndStopListeningAsync();
             }
             else
             {

@@ -21,7 +21,7 @@ internal static class RegistryCommand
                 "The directory of the table, which a restart goes on with. Without it, ./ordo-data/chord-registry-PORT, and a ring of which no node answers any more is begun anew.",
             HelpName = "DIR",
         };
-        var childOption = ParentWatcher.CreateOption();
+        var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "registry",
             "Hands out the places of a ring to nodes, tells them who is there, and takes out those that died. Ctrl-C ends it; the nodes go on without it.",
@@ -69,24 +69,24 @@ internal static class RegistryCommand
         using var signals = new ShutdownSignals(() => stopped.TrySetResult(), ignoreTerminalSignals: exitOnStdinClose);
         using var linkedStop = CancellationTokenSource.CreateLinkedTokenSource(
             stop,
-            ParentWatcher.Watch(exitOnStdinClose)
+            ParentWatcher.CreateStdinClosedToken(exitOnStdinClose)
         );
         await using var stopRegistration = linkedStop.Token.Register(() => stopped.TrySetResult());
         await using var printer = new LinePrinter(output);
-        await using var server = await RegistryServer.StartAsync(options, printer.Print, StandardError.WriteLine);
+        await using var server = await RegistryServer.StartAsync(options, printer.EnqueueLine, StandardError.WriteLine);
         var listeningMessage =
             $"the registry of {1L << options.IdBits} places listens on {options.Address}; its table is in '{options.DataDirectory}'.";
         if (exitOnStdinClose)
         {
-            printer.Print(listeningMessage); // Whoever started it waits for that.
+            printer.EnqueueLine(listeningMessage); // Whoever started it waits for that.
         }
         else
         {
             StandardError.WriteLine(listeningMessage);
         }
 
-        await await Task.WhenAny(stopped.Task, server.Completion);
-        printer.Print(LegacyProtocolStrings.ShuttingDownMessage);
+        await await Task.WhenAny(stopped.Task, server.NodeMonitorExitTask);
+        printer.EnqueueLine(LegacyProtocolStrings.ShuttingDownMessage);
         return 0;
     }
 }

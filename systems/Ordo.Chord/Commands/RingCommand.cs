@@ -65,7 +65,7 @@ internal static class RingCommand
             );
         }
 
-        table.Write();
+        table.WriteToConsole();
         if (ring.Error is { } error)
         {
             StandardError.WriteLine(LineSanitizer.Sanitize(error));

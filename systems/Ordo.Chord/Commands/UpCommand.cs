@@ -14,10 +14,10 @@ internal static class UpCommand
     private const int MaxNodes = 64;
     private const int DefaultNodeCount = 6;
     private const int DefaultBasePort = 7500;
-    private const int PortsPerNode = 10;
+    private const int PortSpacingPerNode = 10;
     private const string LoopbackHost = "127.0.0.1";
 
-    private static readonly TimeSpan FirstCallTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan RegistryWarmUpTimeout = TimeSpan.FromSeconds(20);
 
     public static CliCommand Create()
     {
@@ -26,7 +26,7 @@ internal static class UpCommand
             "--base-port",
             $"Node i has the ports base + 10·i, and one more for its page. Default {DefaultBasePort}.",
             1,
-            ushort.MaxValue - (PortsPerNode * (MaxNodes + 1))
+            ushort.MaxValue - (PortSpacingPerNode * (MaxNodes + 1))
         );
         var registry = CliOptions.IntegerOption(
             "--registry",
@@ -36,7 +36,7 @@ internal static class UpCommand
         );
         var replicas = CliOptions.IntegerOption("--replicas", "How many nodes hold each key. Default 3.", 1, 16);
         var json = CliOptions.JsonOption();
-        var childOption = ParentWatcher.CreateOption();
+        var childOption = ParentWatcher.CreateExitOnStdinCloseOption();
         var command = new CliCommand(
             "up",
             "Starts a whole ring on this machine: each node is a process of its own and has a page. Ctrl-C ends them all; what they hold is in memory and gone then.",
@@ -79,8 +79,8 @@ internal static class UpCommand
 
         using var signals = new ShutdownSignals(ignoreTerminalSignals: exitOnStdinClose);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(
-            signals.Token,
-            ParentWatcher.Watch(exitOnStdinClose)
+            signals.ShutdownToken,
+            ParentWatcher.CreateStdinClosedToken(exitOnStdinClose)
         );
         var children = new List<ChildProcess>();
         try
@@ -89,18 +89,19 @@ internal static class UpCommand
             PrintSummary(plan, children, json);
             for (var i = 0; i < children.Count; i++)
             {
-                _ = ReportProcessExitAsync(plan, children, i, stop.Token);
+                _ = PrintRestartHintOnExitAsync(plan, children, i, stop.Token);
             }
 
             await Task.Delay(Timeout.InfiniteTimeSpan, stop.Token);
             return 0;
         }
         catch (Exception failure)
-            when (stop.IsCancellationRequested && (failure is OperationCanceledException or ChildFailedException))
+            when (stop.IsCancellationRequested && (failure is OperationCanceledException or ChildStartupFailedException)
+            )
         {
             return 0;
         }
-        catch (ChildFailedException failure) when (failure.Exit.HasReportedError)
+        catch (ChildStartupFailedException failure) when (failure.ExitInfo.HasReportedError)
         {
             return failure.ExitCode;
         }
@@ -125,15 +126,15 @@ internal static class UpCommand
                     bits.ToString(CultureInfo.InvariantCulture),
                 ])
             );
-            await children[^1].FirstOutputLine.WaitAsync(stop);
+            await children[^1].FirstOutputLineTask.WaitAsync(stop);
             await WarmUpRegistryAsync(plan.GetNodeAddress(0), stop);
         }
 
         for (var i = 1; i <= plan.NodeCount; i++)
         {
             progress.Show($"starting node {i} of {plan.NodeCount}");
-            children.Add(ChildProcess.Start(plan.GetNodeArguments(i, i == 1 ? null : 1)));
-            await children[^1].FirstOutputLine.WaitAsync(stop);
+            children.Add(ChildProcess.Start(plan.GetNodeCommandLineArguments(i, i == 1 ? null : 1)));
+            await children[^1].FirstOutputLineTask.WaitAsync(stop);
         }
     }
 
@@ -141,10 +142,10 @@ internal static class UpCommand
     private static async Task WarmUpRegistryAsync(string registry, CancellationToken stop)
     {
         _ = HostAndPort.TryParse(registry, out var address);
-        using var peer = new LegacyProtocolClient(address!, FirstCallTimeout);
+        using var peer = new LegacyProtocolClient(address!, RegistryWarmUpTimeout);
         try
         {
-            await peer.GetConnectionTypeAsync(stop);
+            await peer.GetPeerTypeAsync(stop);
         }
         catch (RpcException failure)
         {
@@ -170,7 +171,7 @@ internal static class UpCommand
                                 {
                                     address = plan.GetNodeAddress(i + 1),
                                     webUrl = plan.GetWebUrl(i + 1),
-                                    processId = child.Id,
+                                    processId = child.ProcessId,
                                 }
                         ),
                     }
@@ -182,22 +183,22 @@ internal static class UpCommand
         var table = new TextTable("node", "address", "page", "process");
         for (var i = 1; i <= nodes.Count; i++)
         {
-            table.AddRow($"{i}", plan.GetNodeAddress(i), plan.GetWebUrl(i), $"{nodes[i - 1].Id}");
+            table.AddRow($"{i}", plan.GetNodeAddress(i), plan.GetWebUrl(i), $"{nodes[i - 1].ProcessId}");
         }
 
-        table.Write();
+        table.WriteToConsole();
         var program = ProgramName.AsInvoked;
         var nodeArgument = plan.BasePort == DefaultBasePort ? "" : $" --node {plan.GetNodeAddress(1)}";
         Console.Out.WriteLine();
         Console.Out.WriteLine($"{program} chord put Kazan 'This is text for Kazan'{nodeArgument}");
         Console.Out.WriteLine($"{program} chord ring{nodeArgument}");
-        Console.Out.WriteLine($"kill -9 {nodes[^1].Id}    # and look at {plan.GetWebUrl(1)}");
+        Console.Out.WriteLine($"kill -9 {nodes[^1].ProcessId}    # and look at {plan.GetWebUrl(1)}");
     }
 
     /// <summary>
     /// Tells how to start a process again; a node comes onto the ring that is left, by one that lives.
     /// </summary>
-    private static async Task ReportProcessExitAsync(
+    private static async Task PrintRestartHintOnExitAsync(
         LaunchPlan plan,
         List<ChildProcess> children,
         int i,
@@ -215,11 +216,11 @@ internal static class UpCommand
         if (plan.RegistryIdBits is null)
         {
             var runningIndex = children.FindIndex(other => !other.ExitTask.IsCompleted);
-            arguments = plan.GetNodeArguments(i + 1, runningIndex < 0 ? null : runningIndex + 1);
+            arguments = plan.GetNodeCommandLineArguments(i + 1, runningIndex < 0 ? null : runningIndex + 1);
         }
 
         StandardError.WriteLine(
-            $"process {child.Id} ended ({exit}); this starts it again: {ChildProcess.FormatOrdoCommandLine(arguments)}"
+            $"process {child.ProcessId} ended ({exit}); this starts it again: {ChildProcess.FormatOrdoCommandLine(arguments)}"
         );
     }
 
@@ -227,13 +228,13 @@ internal static class UpCommand
     private sealed record LaunchPlan(int NodeCount, int BasePort, int? RegistryIdBits, int ReplicationFactor)
     {
         public string GetNodeAddress(int node) =>
-            string.Create(CultureInfo.InvariantCulture, $"{LoopbackHost}:{BasePort + (PortsPerNode * node)}");
+            string.Create(CultureInfo.InvariantCulture, $"{LoopbackHost}:{BasePort + (PortSpacingPerNode * node)}");
 
         public string GetWebUrl(int node) =>
             string.Create(CultureInfo.InvariantCulture, $"http://{LoopbackHost}:{GetWebPort(node)}/");
 
         /// <summary>What starts a node; it comes onto the ring by another one, or begins it.</summary>
-        public IReadOnlyList<string> GetNodeArguments(int node, int? seedNode)
+        public IReadOnlyList<string> GetNodeCommandLineArguments(int node, int? seedNode)
         {
             string[] ringArguments =
                 RegistryIdBits is not null ? [GetNodeAddress(0), GetNodeAddress(node)]
@@ -251,6 +252,6 @@ internal static class UpCommand
             ];
         }
 
-        private int GetWebPort(int node) => BasePort + (PortsPerNode * node) + 1;
+        private int GetWebPort(int node) => BasePort + (PortSpacingPerNode * node) + 1;
     }
 }

@@ -25,18 +25,18 @@ internal sealed class ChordNode
     private readonly Membership _membership;
     private readonly ChordProtocol _protocol;
     private readonly Replicator _replicator;
-    private readonly OperationExecutor _executor;
-    private readonly OperationRouter _router;
+    private readonly OperationExecutor _operationExecutor;
+    private readonly OperationRouter _operationRouter;
     private readonly LeaveProtocol _leaveProtocol;
     private Instant _nextStabilizeAt = Instant.DistantFuture;
     private Instant _nextFixFingersAt = Instant.DistantFuture;
-    private Instant _nextSyncAt = Instant.DistantFuture;
+    private Instant _nextReplicaSyncAt = Instant.DistantFuture;
     private Instant _joinRetryAt = Instant.DistantFuture;
     private NodeRef? _seedNode;
     private Instant _lastInputAt = Instant.DistantFuture;
     private Instant _ignoreForwardedOperationsUntil = Instant.DistantPast;
-    private int _lastRangeVersion;
-    private int _lastMembershipVersion;
+    private int _lastSeenOwnedRangeVersion;
+    private int _lastSeenSuccessorListVersion;
     private int _stabilizeRoundCount;
 
     public ChordNode(ChordOptions options, NodeRef self, SeededRandom random)
@@ -58,8 +58,22 @@ internal sealed class ChordNode
             _ownedRange,
             _store
         );
-        _executor = new OperationExecutor(_context, _requestTracker, _membership, _replicator, _ownedRange, _store);
-        _router = new OperationRouter(_context, _routingTable, _membership, _protocol, _ownedRange, _executor);
+        _operationExecutor = new OperationExecutor(
+            _context,
+            _requestTracker,
+            _membership,
+            _replicator,
+            _ownedRange,
+            _store
+        );
+        _operationRouter = new OperationRouter(
+            _context,
+            _routingTable,
+            _membership,
+            _protocol,
+            _ownedRange,
+            _operationExecutor
+        );
         _leaveProtocol = new LeaveProtocol(
             _context,
             _requestTracker,
@@ -69,8 +83,8 @@ internal sealed class ChordNode
             _ownedRange,
             _store
         );
-        _executor.OnReroute = _router.Route;
-        _executor.OnOutcome = _router.SendOutcome;
+        _operationExecutor.OnReroute = _operationRouter.Route;
+        _operationExecutor.OnOperationOutcome = _operationRouter.SendOutcome;
         _requestTracker.OnPeerUnresponsive = _membership.OnPeerUnresponsive;
         _requestTracker.OnPeerNotOnRing = _membership.OnPeerNotOnRing;
     }
@@ -94,16 +108,16 @@ internal sealed class ChordNode
     public string? JoinError { get; private set; }
 
     /// <summary>Why this node left without handing its keys over, or null if it did not.</summary>
-    public string? LeaveError => _leaveProtocol.Error;
+    public string? LeaveError => _leaveProtocol.HandoverError;
 
     /// <summary>When <see cref="Tick"/> must be called next.</summary>
     public Instant NextTickAt
     {
         get
         {
-            var periodic = Instant.Min(_nextStabilizeAt, Instant.Min(_nextFixFingersAt, _nextSyncAt));
+            var periodic = Instant.Min(_nextStabilizeAt, Instant.Min(_nextFixFingersAt, _nextReplicaSyncAt));
             var membership = Instant.Min(_joinRetryAt, _leaveProtocol.NextDeadline);
-            var timeouts = Instant.Min(_requestTracker.NextDeadline, _router.NextDeadline);
+            var timeouts = Instant.Min(_requestTracker.NextDeadline, _operationRouter.NextDeadline);
             return Instant.Min(periodic, Instant.Min(membership, timeouts));
         }
     }
@@ -119,7 +133,7 @@ internal sealed class ChordNode
 
     /// <summary>Takes a position in a precomputed ring. Experiments use this to avoid thousands of joins.</summary>
     /// <param name="predecessor">The predecessor, or null if this node is alone.</param>
-    public void InitializeRoutingTable(
+    public void StartInPrecomputedRing(
         Instant now,
         NodeRef? predecessor,
         IReadOnlyList<NodeRef> successors,
@@ -127,7 +141,7 @@ internal sealed class ChordNode
     )
     {
         _context.Now = now;
-        _membership.InitializeRoutingTable(predecessor, successors, fingers);
+        _membership.StartInPrecomputedRing(predecessor, successors, fingers);
         StartTimers();
         EndStep();
     }
@@ -196,7 +210,7 @@ internal sealed class ChordNode
     public ulong SubmitOperation(Instant now, OperationKind kind, string key, string? text = null)
     {
         _context.Now = now;
-        var requestId = _router.Submit(kind, key, text);
+        var requestId = _operationRouter.Submit(kind, key, text);
         EndStep();
         return requestId;
     }
@@ -235,11 +249,11 @@ internal sealed class ChordNode
 
     public void Tick(Instant now)
     {
-        AdvanceTime(now);
+        AdvanceTimeAndHandleLongPause(now);
         _requestTracker.Tick();
-        _router.Tick();
-        _router.RetryDeferredOperations();
-        _executor.Tick();
+        _operationRouter.Tick();
+        _operationRouter.RetryDeferredOperations();
+        _operationExecutor.ExpireCachedOutcomes();
         if (_joinRetryAt <= now)
         {
             _joinRetryAt = Instant.DistantFuture;
@@ -267,12 +281,12 @@ internal sealed class ChordNode
             _protocol.FixFingers();
         }
 
-        if (_nextSyncAt <= now)
+        if (_nextReplicaSyncAt <= now)
         {
-            _nextSyncAt = now + AddJitter(Options.ReplicaSyncInterval);
+            _nextReplicaSyncAt = now + AddJitter(Options.ReplicaSyncInterval);
             if (_membership.IsOnRing && !_membership.IsHandingOver)
             {
-                _replicator.SyncRange();
+                _replicator.SyncOwnedRangeWithPeers();
                 _replicator.MoveStrayEntriesToOwners();
             }
         }
@@ -282,7 +296,7 @@ internal sealed class ChordNode
 
     public void Receive(Instant now, NodeRef from, RingMessage message)
     {
-        AdvanceTime(now);
+        AdvanceTimeAndHandleLongPause(now);
         _membership.OnMessageReceived();
         switch (message)
         {
@@ -290,7 +304,7 @@ internal sealed class ChordNode
                 _requestTracker.HandleResponse(from, response);
                 break;
             case OperationOutcome outcome:
-                _router.CompleteOperation(outcome);
+                _operationRouter.CompleteOperation(outcome);
                 break;
             case RingRequest request when !_membership.IsOnRing:
                 _context.Send(from, new NotOnRingResponse(request.RequestId));
@@ -299,7 +313,7 @@ internal sealed class ChordNode
                 HandleRequest(from, request);
                 break;
             case Operation operation when _membership.IsOnRing && now > _ignoreForwardedOperationsUntil:
-                _router.Route(operation);
+                _operationRouter.Route(operation);
                 break;
             case SuccessorChangedMessage when _membership.IsOnRing && !Options.UsesRegistry:
                 _protocol.Stabilize();
@@ -313,7 +327,7 @@ internal sealed class ChordNode
     /// Advances the time. After a pause, the node briefly ignores forwarded operations. They may have been queued
     /// for so long that their origin has retried and completed them elsewhere.
     /// </summary>
-    private void AdvanceTime(Instant now)
+    private void AdvanceTimeAndHandleLongPause(Instant now)
     {
         _context.Now = now;
         if (now - _lastInputAt > Options.OperationRetryInterval)
@@ -333,22 +347,28 @@ internal sealed class ChordNode
                 _context.Send(from, new Pong(ping.RequestId));
                 break;
             case LookupStepRequest step:
-                _context.Send(from, _protocol.GetLookupStep(step.Target) with { RequestId = step.RequestId });
+                _context.Send(
+                    from,
+                    _protocol.CreateLookupStepResponse(step.TargetId) with
+                    {
+                        RequestId = step.RequestId,
+                    }
+                );
                 break;
             case NeighborsRequest neighborsRequest:
                 _context.Send(from, _membership.CreateNeighborsResponse(neighborsRequest.RequestId));
                 break;
             case NotifyRequest notify:
-                _leaveProtocol.TrackJoin(from, notify.IsJoining);
+                _leaveProtocol.RecordPeerJoinStatus(from, notify.IsJoining);
                 _protocol.Rectify(from, notify);
                 break;
             case LeaveRequest leaving:
                 _leaveProtocol.HandleLeaveRequest(from, leaving);
                 break;
-            case StoreRequest store:
+            case StoreEntriesRequest store:
                 _replicator.HandleStoreRequest(from, store);
                 break;
-            case FetchRequest fetch:
+            case FetchEntriesRequest fetch:
                 _replicator.HandleFetchRequest(from, fetch);
                 break;
             case FetchRangeRequest when _membership.IsHandingOver:
@@ -356,10 +376,10 @@ internal sealed class ChordNode
                 _context.Send(from, new NotOnRingResponse(request.RequestId));
                 break;
             case FetchRangeRequest fetch:
-                _leaveProtocol.TrackJoin(from, isInProgress: true);
+                _leaveProtocol.RecordPeerJoinStatus(from, isInProgress: true);
                 _replicator.HandleFetchRangeRequest(from, fetch);
                 break;
-            case CompareRequest compare:
+            case CompareDigestsRequest compare:
                 _replicator.HandleCompareRequest(from, compare);
                 break;
         }
@@ -378,7 +398,7 @@ internal sealed class ChordNode
         _nextFixFingersAt = Options.UsesRegistry
             ? Instant.DistantFuture
             : _context.Now + AddJitter(Options.FixFingersInterval);
-        _nextSyncAt = _context.Now;
+        _nextReplicaSyncAt = _context.Now;
     }
 
     /// <summary>Runs after every input, and reacts to changes of the range and the neighbors.</summary>
@@ -392,20 +412,23 @@ internal sealed class ChordNode
         if (_replicator.HasUnreplicatedEntries)
         {
             _replicator.HasUnreplicatedEntries = false;
-            _nextSyncAt = _nextSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
+            _nextReplicaSyncAt = _nextReplicaSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
         }
 
-        if (_lastRangeVersion != _ownedRange.Version || _lastMembershipVersion != _membership.SuccessorListVersion)
+        if (
+            _lastSeenOwnedRangeVersion != _ownedRange.Version
+            || _lastSeenSuccessorListVersion != _membership.SuccessorListVersion
+        )
         {
-            _lastRangeVersion = _ownedRange.Version;
-            _lastMembershipVersion = _membership.SuccessorListVersion;
-            _nextSyncAt = _nextSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
-            _router.RetryDeferredOperations();
+            _lastSeenOwnedRangeVersion = _ownedRange.Version;
+            _lastSeenSuccessorListVersion = _membership.SuccessorListVersion;
+            _nextReplicaSyncAt = _nextReplicaSyncAt == Instant.DistantFuture ? Instant.DistantFuture : _context.Now;
+            _operationRouter.RetryDeferredOperations();
         }
 
         _protocol.FinishJoinIfSynced();
-        _executor.RunReadyOperations();
-        _leaveProtocol.Advance(_executor.HasWritesInFlight);
+        _operationExecutor.RunReadyOperations();
+        _leaveProtocol.Advance(_operationExecutor.HasWritesInFlight);
     }
 
     /// <summary>

@@ -43,7 +43,7 @@ internal sealed class ChordProtocol(
     private int _nextFingerIndex;
     private bool _isStabilizing;
     private bool _mustStabilizeAgain;
-    private NodeRef? _recheckedSuccessor;
+    private NodeRef? _successorRecheckedThisRound;
 
     /// <summary>Called with the reason when an attempt to <see cref="Join"/> fails.</summary>
     public Action<string> OnJoinFailed { get; set; } = _ => { };
@@ -52,17 +52,17 @@ internal sealed class ChordProtocol(
 
     /// <summary>Finds the first live node at or after an ID. That node owns the ID.</summary>
     /// <remarks>
-    /// The lookup is iterative: <see cref="IterativeLookup"/> asks one node after another for its <see cref="GetLookupStep"/>. The
+    /// The lookup is iterative: <see cref="IterativeLookup"/> asks one node after another for its <see cref="CreateLookupStepResponse"/>. The
     /// first step is local and offers every known node, because most of them may have failed.
     /// </remarks>
     public void FindSuccessor(RingId id, Action<LookupResult> callback) =>
-        new IterativeLookup(context, requests, id, callback).StartLocally(GetLookupStep(id, int.MaxValue));
+        new IterativeLookup(context, requests, id, callback).StartLocally(CreateLookupStepResponse(id, int.MaxValue));
 
     /// <summary>
     /// Returns what this node knows about an ID: whether it owns the ID, which of its successors follow the ID, and
     /// its closest preceding fingers, best first.
     /// </summary>
-    public LookupStepResponse GetLookupStep(RingId id, int maxNextHops = MaxNextHops)
+    public LookupStepResponse CreateLookupStepResponse(RingId id, int maxNextHops = MaxNextHops)
     {
         var owns = range.Owns(id);
         var owners = new List<NodeRef>();
@@ -152,7 +152,7 @@ internal sealed class ChordProtocol(
             requestId => new FetchRangeRequest(requestId, neighbors.RangeStart, Self.Id, after),
             response =>
             {
-                if (response is not FetchResponse page)
+                if (response is not FetchEntriesResponse page)
                 {
                     OnJoinFailed($"{successor.Address} is unreachable or leaving");
                     return;
@@ -169,12 +169,12 @@ internal sealed class ChordProtocol(
                 }
                 else if (membership.State == NodeState.Joining)
                 {
-                    EnterRing(successor, neighbors);
+                    EnterRingAndNotifyNeighbors(successor, neighbors);
                 }
             }
         );
 
-    private void EnterRing(NodeRef successor, NeighborsResponse neighbors)
+    private void EnterRingAndNotifyNeighbors(NodeRef successor, NeighborsResponse neighbors)
     {
         membership.EnterRing(successor, neighbors);
         Notify();
@@ -188,9 +188,9 @@ internal sealed class ChordProtocol(
     /// <summary>Ends a join once the node has a lease and has fetched the writes that it missed.</summary>
     public void FinishJoinIfSynced()
     {
-        if (membership.IsJoining && range.HasLease && range.IsFullySynced)
+        if (membership.IsCatchingUpAfterJoin && range.HasLease && range.IsFullySynced)
         {
-            membership.IsJoining = false;
+            membership.IsCatchingUpAfterJoin = false;
             Notify();
         }
     }
@@ -201,7 +201,7 @@ internal sealed class ChordProtocol(
     /// </summary>
     public void Stabilize()
     {
-        _recheckedSuccessor = null;
+        _successorRecheckedThisRound = null;
         StartStabilizeRound();
     }
 
@@ -218,7 +218,7 @@ internal sealed class ChordProtocol(
             return;
         }
 
-        membership.FallBackToPredecessor();
+        membership.UsePredecessorIfNoSuccessor();
         if (table.Successors.Count == 0)
         {
             ReconnectThroughFingers();
@@ -254,7 +254,7 @@ internal sealed class ChordProtocol(
             }
 
             membership.SetSuccessors(successor, neighbors.Successors);
-            if (neighbors.Predecessor is { } candidate && candidate.Id.IsBetween(Self.Id, successor.Id))
+            if (neighbors.Predecessor is { } candidate && candidate.Id.IsStrictlyBetween(Self.Id, successor.Id))
             {
                 AdoptSuccessorsPredecessor(candidate);
             }
@@ -307,16 +307,21 @@ internal sealed class ChordProtocol(
 
         requests.Send(
             successor,
-            requestId => new NotifyRequest(requestId, range.Start, membership.IsJoining),
+            requestId => new NotifyRequest(requestId, range.Start, membership.IsCatchingUpAfterJoin),
             response =>
             {
                 var isCurrent = successor == table.Successor && !membership.IsHandingOver;
-                if (isCurrent && response is NeighborsResponse neighbors && membership.IsJoining && membership.IsOnRing)
+                if (
+                    isCurrent
+                    && response is NeighborsResponse neighbors
+                    && membership.IsCatchingUpAfterJoin
+                    && membership.IsOnRing
+                )
                 {
                     // The successor's range has changed since this node copied its keys.
                     if (neighbors.RangeStart != range.Start && Self.Id.IsInRange(neighbors.RangeStart, successor.Id))
                     {
-                        EnterRing(successor, neighbors);
+                        EnterRingAndNotifyNeighbors(successor, neighbors);
                     }
 
                     return;
@@ -342,16 +347,16 @@ internal sealed class ChordProtocol(
 
     private void OnSuccessorHasOtherPredecessor(NodeRef other, NodeRef successor)
     {
-        if (other.Id.IsBetween(Self.Id, successor.Id))
+        if (other.Id.IsStrictlyBetween(Self.Id, successor.Id))
         {
             // The other node is the real successor. Recheck only once per round, because it may have failed.
-            if (_recheckedSuccessor != successor)
+            if (_successorRecheckedThisRound != successor)
             {
-                _recheckedSuccessor = successor;
+                _successorRecheckedThisRound = successor;
                 StartStabilizeRound();
             }
         }
-        else if (other.Id.IsBetween(range.Start, Self.Id))
+        else if (other.Id.IsStrictlyBetween(range.Start, Self.Id))
         {
             // The other node joined first and owns the beginning of the range that this node claimed.
             AdoptPredecessor(other);
@@ -377,7 +382,7 @@ internal sealed class ChordProtocol(
 
         // A joining node must claim exactly what this node gives up. With a larger claim, some keys would have two
         // owners. With a smaller one, some would have none, and their next owner would not know that they are here.
-        if (request.IsJoining && range.Owns(candidate.Id) && request.RangeStart != range.Start)
+        if (request.IsJoining && range.Owns(candidate.Id) && request.ClaimedRangeStart != range.Start)
         {
             context.Send(candidate, membership.CreateNeighborsResponse(request.RequestId));
             return;
@@ -386,10 +391,11 @@ internal sealed class ChordProtocol(
         // A predecessor inside the claimed range keeps its part. The candidate learns about it from the response and
         // tries again with a smaller range.
         var current = table.Predecessor;
-        var claimOverlapsPredecessor = current is not null && current.Id.IsBetween(request.RangeStart, candidate.Id);
+        var claimOverlapsPredecessor =
+            current is not null && current.Id.IsStrictlyBetween(request.ClaimedRangeStart, candidate.Id);
         if (candidate != current && candidate != Self && !claimOverlapsPredecessor)
         {
-            if (current is null || candidate.Id.IsBetween(current.Id, Self.Id))
+            if (current is null || candidate.Id.IsStrictlyBetween(current.Id, Self.Id))
             {
                 AdoptPredecessor(candidate);
             }
@@ -419,7 +425,7 @@ internal sealed class ChordProtocol(
     private void AdoptPredecessor(NodeRef predecessor)
     {
         membership.SetPredecessor(predecessor);
-        if (membership.FallBackToPredecessor())
+        if (membership.UsePredecessorIfNoSuccessor())
         {
             Notify();
         }
@@ -438,10 +444,10 @@ internal sealed class ChordProtocol(
         }
 
         var fingerCount = table.Fingers.Count;
-        var index = SetFingersUpTo(table.Successor, _nextFingerIndex);
+        var index = PointConsecutiveFingersAtNode(table.Successor, _nextFingerIndex);
         if (index == fingerCount)
         {
-            index = Math.Min(SetFingersUpTo(table.Successor, 0), fingerCount - 1);
+            index = Math.Min(PointConsecutiveFingersAtNode(table.Successor, 0), fingerCount - 1);
         }
 
         _nextFingerIndex = index + 1;
@@ -450,13 +456,13 @@ internal sealed class ChordProtocol(
             if (result.Owner is { } owner)
             {
                 table.SetFinger(index, owner);
-                _nextFingerIndex = SetFingersUpTo(owner, index + 1);
+                _nextFingerIndex = PointConsecutiveFingersAtNode(owner, index + 1);
             }
         });
     }
 
     /// <summary>Points consecutive fingers at a node until one starts after it, and returns that one's index.</summary>
-    private int SetFingersUpTo(NodeRef target, int index)
+    private int PointConsecutiveFingersAtNode(NodeRef target, int index)
     {
         while (index < table.Fingers.Count && GetFingerStart(index).IsInRange(Self.Id, target.Id))
         {
@@ -495,13 +501,13 @@ internal sealed class ChordProtocol(
 
         foreach (var address in membership.ReconnectAddresses.GetNextRoundRobin(AddressesProbedPerRingMerge))
         {
-            FindSuccessorViaAddress(address);
+            LookUpAndAdoptSuccessorViaAddress(address);
         }
 
-        FindSuccessorViaAddress(Self.Address);
+        LookUpAndAdoptSuccessorViaAddress(Self.Address);
     }
 
-    private void FindSuccessorViaAddress(string address) =>
+    private void LookUpAndAdoptSuccessorViaAddress(string address) =>
         new IterativeLookup(context, requests, GetFingerStart(0), result =>
         {
             // A response alone is not enough to forget the address. It may lead to a ring that is still separate.
@@ -534,7 +540,7 @@ internal sealed class ChordProtocol(
     /// <summary>Makes a node the successor if it is closer than the current one and responds.</summary>
     public void AdoptSuccessorIfCloser(NodeRef? candidate)
     {
-        if (candidate is null || !candidate.Id.IsBetween(Self.Id, table.Successor.Id))
+        if (candidate is null || !candidate.Id.IsStrictlyBetween(Self.Id, table.Successor.Id))
         {
             return;
         }

@@ -31,7 +31,7 @@ internal sealed record IdSpace(int Bits, KeyHashAlgorithm HashAlgorithm)
     /// <summary>From here on a place is shown by its first digits in hexadecimal.</summary>
     private const int MaxDecimalFormatBits = 32;
 
-    public static IdSpace Sha1 { get; } = new(RingId.BitCount, KeyHashAlgorithm.Sha1);
+    public static IdSpace FullWidthSha1 { get; } = new(RingId.BitCount, KeyHashAlgorithm.Sha1);
 
     /// <summary>Where a key belongs: to the first node at this place or after it.</summary>
     public RingId HashKey(string key) =>

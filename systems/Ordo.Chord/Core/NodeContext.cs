@@ -20,5 +20,5 @@ internal sealed class NodeContext(ChordOptions options, NodeRef self, SeededRand
     /// <summary>The instant of this call.</summary>
     public Instant Now { get; set; }
 
-    public void Send(NodeRef to, RingMessage message) => Outbox.Send(Self, to, message);
+    public void Send(NodeRef to, RingMessage message) => Outbox.EnqueueMessage(Self, to, message);
 }

@@ -22,7 +22,8 @@ internal sealed class Outbox
         _outcomes.Clear();
     }
 
-    public void Send(NodeRef from, NodeRef to, RingMessage message) => _messages.Add(new Envelope(from, to, message));
+    public void EnqueueMessage(NodeRef from, NodeRef to, RingMessage message) =>
+        _messages.Add(new Envelope(from, to, message));
 
     public void AddOutcome(OperationOutcome outcome) => _outcomes.Add(outcome);
 }

@@ -69,7 +69,7 @@ internal readonly record struct RingId(UInt128 HighBits, uint LowBits) : ICompar
     /// <summary>
     /// Whether this place lies between two others, both excluded; the same place twice means all the ring but it.
     /// </summary>
-    public bool IsBetween(RingId from, RingId to) => this != from && this != to && IsInRange(from, to);
+    public bool IsStrictlyBetween(RingId from, RingId to) => this != from && this != to && IsInRange(from, to);
 
     /// <summary>How far around the ring the place is, from 0 to 1.</summary>
     public double RingFraction => (double)HighBits / Math.Pow(2, 128);

@@ -7,20 +7,20 @@ namespace Ordo.Chord.Legacy;
 /// <summary>A node in a table of the teaching ring, written <c>(24, 127.0.0.1:5001)</c>.</summary>
 internal sealed record LegacyNodeEntry(int Id, string Address)
 {
-    private const string Separator = ", ";
+    private const string IdAddressSeparator = ", ";
 
     /// <summary>Reads an entry that somebody else wrote.</summary>
     /// <returns>False when the text is anything else.</returns>
     public static bool TryParse(string text, [NotNullWhen(true)] out LegacyNodeEntry? entry)
     {
         entry = null;
-        var comma = text.IndexOf(Separator, StringComparison.Ordinal);
+        var comma = text.IndexOf(IdAddressSeparator, StringComparison.Ordinal);
         if (
             comma < 0
             || text[0] != '('
             || text[^1] != ')'
             || !int.TryParse(text.AsSpan(1, comma - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var id)
-            || !HostAndPort.TryParse(text[(comma + Separator.Length)..^1], out var address)
+            || !HostAndPort.TryParse(text[(comma + IdAddressSeparator.Length)..^1], out var address)
         )
         {
             return false;
@@ -30,5 +30,5 @@ internal sealed record LegacyNodeEntry(int Id, string Address)
         return true;
     }
 
-    public override string ToString() => $"({Id}{Separator}{Address})";
+    public override string ToString() => $"({Id}{IdAddressSeparator}{Address})";
 }

@@ -35,10 +35,10 @@ internal sealed class LegacyProtocolClient : IDisposable
         _client.deregisterAsync(new deregister_input { Id = id }, cancellationToken: cancellation).ResponseAsync;
 
     /// <summary>Asks a registry for a node's predecessor and fingers.</summary>
-    public Task<pft_output> PopulateFingerTableAsync(int id, CancellationToken cancellation = default) =>
+    public Task<pft_output> GetFingerTableFromRegistryAsync(int id, CancellationToken cancellation = default) =>
         _client.populate_finger_tableAsync(new pft_input { Id = id }, cancellationToken: cancellation).ResponseAsync;
 
-    public Task<gci_output> GetChordInfoAsync(CancellationToken cancellation = default) =>
+    public Task<gci_output> GetRegisteredNodesAsync(CancellationToken cancellation = default) =>
         _client.get_chord_infoAsync(new gci_input(), cancellationToken: cancellation).ResponseAsync;
 
     public Task<save_output> SaveAsync(string key, string text, CancellationToken cancellation = default) =>
@@ -61,7 +61,7 @@ internal sealed class LegacyProtocolClient : IDisposable
         _client.get_finger_tableAsync(new gft_input(), cancellationToken: cancellation).ResponseAsync;
 
     /// <summary>Asks whether this is the registry or a node.</summary>
-    public async Task<string> GetConnectionTypeAsync(CancellationToken cancellation = default) =>
+    public async Task<string> GetPeerTypeAsync(CancellationToken cancellation = default) =>
         (await _client.connection_typeAsync(new connection_type_input(), cancellationToken: cancellation)).Type;
 
     public void Dispose() => _channel.Dispose();

@@ -6,13 +6,13 @@ namespace Ordo.Chord.Legacy;
 internal static class LegacyProtocolStrings
 {
     /// <summary>What a registry calls itself.</summary>
-    public const string RegistryConnectionType = "Registry";
+    public const string RegistryPeerType = "Registry";
 
     /// <summary>What a node calls itself.</summary>
-    public const string NodeConnectionType = "Node";
+    public const string NodePeerType = "Node";
 
     /// <summary>What a registry calls itself to the clients of the facade.</summary>
-    public const string CompatibilityRegistryConnectionType = "registry";
+    public const string CompatibilityRegistryPeerType = "registry";
 
     /// <summary>The id that says that none was given.</summary>
     public const int NoNodeId = -1;
@@ -27,7 +27,7 @@ internal static class LegacyProtocolStrings
     public const string ShuttingDownMessage = "Shutting down";
 
     /// <summary>What a node calls itself to the clients of the facade.</summary>
-    public static string FormatCompatibilityNodeConnectionType(int id) => $"node {id}";
+    public static string FormatCompatibilityNodePeerType(int id) => $"node {id}";
 
     public static string FormatDeregistered(int id) => $"Node {id} was deleted successfully";
 

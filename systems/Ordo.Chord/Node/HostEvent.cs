@@ -8,11 +8,11 @@ namespace Ordo.Chord.Node;
 internal abstract record HostEvent;
 
 /// <summary>A message of another node.</summary>
-/// <param name="To">The node of this host that it is for.</param>
+/// <param name="TargetNodeId">The node of this host that it is for.</param>
 /// <param name="ProcessedSignal">Completes when the loop has it; null when nobody waits for that.</param>
 internal sealed record MessageReceived(
     NodeRef From,
-    RingId To,
+    RingId TargetNodeId,
     RingMessage Message,
     TaskCompletionSource? ProcessedSignal
 ) : HostEvent;
@@ -22,14 +22,14 @@ internal sealed record OperationSubmitted(
     OperationKind Kind,
     string Key,
     string? Text,
-    TaskCompletionSource<OperationOutcome> Completion
+    TaskCompletionSource<OperationOutcome> OutcomeSource
 ) : HostEvent;
 
 /// <summary>An address cannot be reached.</summary>
 internal sealed record ConnectionLost(string Address) : HostEvent;
 
 /// <summary>A message that others answered for a node of the classic protocol.</summary>
-internal sealed record EnvelopePosted(Core.Envelope Envelope) : HostEvent;
+internal sealed record LegacyReplyPosted(Core.Envelope Envelope) : HostEvent;
 
 /// <summary>Something rare that is done between two messages.</summary>
 /// <param name="OnAbandoned">Tells whoever waits for it that the host has ended.</param>

@@ -34,22 +34,26 @@ internal sealed class NodeHost : IAsyncDisposable
         new BoundedChannelOptions(MaxQueuedEvents) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
     );
     private readonly Dictionary<(RingId Node, ulong RequestId), OperationSubmitted> _pendingOperations = [];
-    private readonly Queue<Core.Envelope> _localMessages = new();
+    private readonly Queue<Core.Envelope> _messagesBetweenLocalNodes = new();
     private readonly List<ChordNode> _nodes = [];
     private readonly DepartedLegacyNodeRanges _departedLegacyRanges = new();
-    private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _joinCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _leaveCompletion = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _eventLoopExitSource = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _allNodesJoinedSource = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private readonly TaskCompletionSource _allNodesLeftSource = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PeerLinkPool _peerLinks;
     private readonly LegacyProtocolForwarder _legacyForwarder;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
     private readonly Action<string> _print;
     private readonly Action<string> _warn;
-    private Task _runTask = Task.CompletedTask;
+    private Task _eventLoopTask = Task.CompletedTask;
     private Instant _timerDueAt = Instant.DistantFuture;
-    private volatile bool _timerFired;
-    private string? _lastJoinError;
+    private volatile bool _hasTimerFired;
+    private string? _lastReportedJoinError;
     private Instant? _joinFailingSince;
 
     /// <summary>A host without nodes; <see cref="Start"/> gives it some.</summary>
@@ -70,11 +74,11 @@ internal sealed class NodeHost : IAsyncDisposable
         _warn = warn;
         _peerLinks = new PeerLinkPool(
             FormatRingSettings(options),
-            lostAddress => _ = PostEventAsync(new ConnectionLost(lostAddress)),
+            lostAddress => _ = EnqueueEventUnlessStoppedAsync(new ConnectionLost(lostAddress)),
             warn
         );
         _legacyForwarder = new LegacyProtocolForwarder(options, envelope =>
-            _ = PostEventAsync(new EnvelopePosted(envelope))
+            _ = EnqueueEventUnlessStoppedAsync(new LegacyReplyPosted(envelope))
         );
         _timer = clock.CreateTimer(_ => OnTimer(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
@@ -86,13 +90,13 @@ internal sealed class NodeHost : IAsyncDisposable
     public string Address { get; }
 
     /// <summary>Ends when the loop does: with what broke it, if something did.</summary>
-    public Task Completion => _completion.Task;
+    public Task EventLoopExitTask => _eventLoopExitSource.Task;
 
     /// <summary>Ends when all nodes have come onto their ring; cancelled when the loop ends before.</summary>
-    public Task JoinCompleted => _joinCompletion.Task;
+    public Task AllNodesJoinedTask => _allNodesJoinedSource.Task;
 
     /// <summary>Ends when all nodes have left their ring in order; cancelled when the loop ends before.</summary>
-    public Task LeaveCompleted => _leaveCompletion.Task;
+    public Task AllNodesLeftTask => _allNodesLeftSource.Task;
 
     /// <summary>How many times the loop has turned.</summary>
     public long EventLoopStepCount { get; private set; }
@@ -107,7 +111,7 @@ internal sealed class NodeHost : IAsyncDisposable
     public void Start(IEnumerable<ChordNode> nodes)
     {
         _nodes.AddRange(nodes);
-        _runTask = Task.Run(RunAsync);
+        _eventLoopTask = Task.Run(RunEventLoopAsync);
     }
 
     /// <summary>A client's operation.</summary>
@@ -145,7 +149,7 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>
     /// Gives the one node of this host the place of its new id from a registry; what it held goes to its owners.
     /// </summary>
-    public Task ChangeNodeIdAsync(NodeRef newSelf) =>
+    public Task ReplaceNodeWithNewIdAsync(NodeRef newSelf) =>
         InvokeOnEventLoopAsync(
             (_, now) =>
             {
@@ -211,8 +215,8 @@ internal sealed class NodeHost : IAsyncDisposable
             : null;
     }
 
-    /// <summary>Begins to leave the ring; <see cref="LeaveCompleted"/> says when it is done.</summary>
-    public Task LeaveAsync() =>
+    /// <summary>Begins to leave the ring; <see cref="AllNodesLeftTask"/> says when it is done.</summary>
+    public Task BeginLeaveAsync() =>
         InvokeOnEventLoopAsync(
             (nodes, now) =>
             {
@@ -229,7 +233,7 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <param name="to">The node of this host that it is for.</param>
     /// <param name="isLarge">Whether to wait until the loop has it, so that large ones do not pile up.</param>
     /// <exception cref="RpcException">UNAVAILABLE: the host has ended.</exception>
-    public async ValueTask ReceiveAsync(
+    public async ValueTask EnqueueReceivedMessageAsync(
         NodeRef from,
         RingId to,
         RingMessage message,
@@ -248,7 +252,7 @@ internal sealed class NodeHost : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _events.Writer.TryComplete();
-        await _runTask;
+        await _eventLoopTask;
         await _timer.DisposeAsync();
         await _peerLinks.DisposeAsync();
         _legacyForwarder.Dispose();
@@ -270,7 +274,7 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     /// <summary>Has the loop take something that nobody waits for.</summary>
-    private async Task PostEventAsync(HostEvent hostEvent)
+    private async Task EnqueueEventUnlessStoppedAsync(HostEvent hostEvent)
     {
         try
         {
@@ -284,11 +288,11 @@ internal sealed class NodeHost : IAsyncDisposable
 
     private void OnTimer()
     {
-        _timerFired = true;
+        _hasTimerFired = true;
         _events.Writer.TryWrite(TimerFired.Instance); // Where there is no room the loop is awake.
     }
 
-    private async Task RunAsync()
+    private async Task RunEventLoopAsync()
     {
         try
         {
@@ -296,13 +300,13 @@ internal sealed class NodeHost : IAsyncDisposable
             {
                 RunEventLoopStep();
             } while (await _events.Reader.WaitToReadAsync());
-            _completion.SetResult();
+            _eventLoopExitSource.SetResult();
         }
         catch (Exception exception)
         {
             // An invariant of the machine does not hold: nothing it says from now on may be believed, and the process
             // is to end with this.
-            _completion.SetException(exception);
+            _eventLoopExitSource.SetException(exception);
         }
         finally
         {
@@ -347,8 +351,8 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Nobody waits for a loop that has ended.</summary>
     private void AbandonPendingWork()
     {
-        _joinCompletion.TrySetCanceled();
-        _leaveCompletion.TrySetCanceled();
+        _allNodesJoinedSource.TrySetCanceled();
+        _allNodesLeftSource.TrySetCanceled();
         FailPendingOperations();
         while (_events.Reader.TryRead(out var hostEvent))
         {
@@ -358,7 +362,7 @@ internal sealed class NodeHost : IAsyncDisposable
                     received.ProcessedSignal?.SetResult();
                     break;
                 case OperationSubmitted submitted:
-                    submitted.Completion.SetException(CreateStoppedError());
+                    submitted.OutcomeSource.SetException(CreateStoppedError());
                     break;
                 case ActionPosted posted:
                     posted.OnAbandoned();
@@ -373,7 +377,7 @@ internal sealed class NodeHost : IAsyncDisposable
         foreach (var ((_, requestId), submitted) in _pendingOperations)
         {
             var isWrite = submitted.Kind.IsWrite();
-            submitted.Completion.TrySetResult(
+            submitted.OutcomeSource.TrySetResult(
                 new OperationOutcome(
                     requestId,
                     OutcomeKind.Unknown,
@@ -415,12 +419,12 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>
     /// A ring in motion sends a node away once or twice, which is nobody's concern; what lasts is told, once.
     /// </summary>
-    private void ReportJoinError(string error)
+    private void WarnIfJoinErrorPersists(string error)
     {
         _joinFailingSince ??= Now();
-        if (error != _lastJoinError && Now() - _joinFailingSince.Value > JoinWarningDelay)
+        if (error != _lastReportedJoinError && Now() - _joinFailingSince.Value > JoinWarningDelay)
         {
-            _lastJoinError = error;
+            _lastReportedJoinError = error;
             _warn($"not on the ring yet: {error}; trying again");
         }
     }
@@ -428,21 +432,21 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Tells those who wait for all nodes to have come or gone, and what keeps them from coming.</summary>
     private void UpdateJoinAndLeaveStatus()
     {
-        if (!_joinCompletion.Task.IsCompleted)
+        if (!_allNodesJoinedSource.Task.IsCompleted)
         {
             if (_nodes.TrueForAll(node => node.State == NodeState.Member))
             {
-                _joinCompletion.SetResult();
+                _allNodesJoinedSource.SetResult();
             }
             else if (_nodes.Find(node => node.JoinError is not null)?.JoinError is { } error)
             {
-                ReportJoinError(error);
+                WarnIfJoinErrorPersists(error);
             }
         }
 
-        if (!_leaveCompletion.Task.IsCompleted && _nodes.TrueForAll(node => node.State == NodeState.Left))
+        if (!_allNodesLeftSource.Task.IsCompleted && _nodes.TrueForAll(node => node.State == NodeState.Left))
         {
-            _leaveCompletion.SetResult();
+            _allNodesLeftSource.SetResult();
         }
     }
 
@@ -452,14 +456,14 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             case MessageReceived received:
                 PrintIfSaveOperation((received.Message as Operation)?.Kind, (received.Message as Operation)?.Key);
-                DispatchMessage(received.From, received.To, received.Message, now);
+                DispatchMessage(received.From, received.TargetNodeId, received.Message, now);
                 received.ProcessedSignal?.SetResult();
                 break;
             case OperationSubmitted submitted:
                 PrintIfSaveOperation(submitted.Kind, submitted.Key);
                 SubmitOperation(submitted, now);
                 break;
-            case EnvelopePosted { Envelope: var envelope }:
+            case LegacyReplyPosted { Envelope: var envelope }:
                 // Another node takes from this one what this one says in its own name.
                 Send(envelope.To.Address == Address ? envelope : envelope with { From = _nodes[0].Self });
                 break;
@@ -539,7 +543,7 @@ internal sealed class NodeHost : IAsyncDisposable
     {
         do
         {
-            while (_localMessages.TryDequeue(out var envelope))
+            while (_messagesBetweenLocalNodes.TryDequeue(out var envelope))
             {
                 DispatchMessage(envelope.From, envelope.To.Id, envelope.Message, now);
             }
@@ -548,7 +552,7 @@ internal sealed class NodeHost : IAsyncDisposable
             {
                 DrainOutbox(node);
             }
-        } while (_localMessages.Count > 0);
+        } while (_messagesBetweenLocalNodes.Count > 0);
     }
 
     private void DrainOutbox(ChordNode node)
@@ -562,7 +566,7 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             if (_pendingOperations.Remove((node.Self.Id, outcome.RequestId), out var submitted))
             {
-                submitted.Completion.TrySetResult(outcome);
+                submitted.OutcomeSource.TrySetResult(outcome);
             }
         }
 
@@ -573,11 +577,11 @@ internal sealed class NodeHost : IAsyncDisposable
     {
         if (envelope.To.Address == Address)
         {
-            _localMessages.Enqueue(envelope);
+            _messagesBetweenLocalNodes.Enqueue(envelope);
         }
         else if (_legacyForwarder.LegacyAddresses.Contains(envelope.To.Address))
         {
-            _legacyForwarder.Forward(envelope);
+            _legacyForwarder.ForwardOrAnswerMessage(envelope);
         }
         else
         {
@@ -593,10 +597,10 @@ internal sealed class NodeHost : IAsyncDisposable
             due = Instant.Min(due, node.NextTickAt);
         }
 
-        if (due != _timerDueAt || _timerFired)
+        if (due != _timerDueAt || _hasTimerFired)
         {
             // The system's timers may fire a moment early: it is set again then.
-            (_timerDueAt, _timerFired) = (due, false);
+            (_timerDueAt, _hasTimerFired) = (due, false);
             var delay =
                 TimeSpan.FromMicroseconds(Math.Max(0, (due - now).TotalMicroseconds)) + TimeSpan.FromMilliseconds(1);
             _timer.Change(due == Instant.DistantFuture ? Timeout.InfiniteTimeSpan : delay, Timeout.InfiniteTimeSpan);

@@ -23,18 +23,18 @@ internal sealed class NodeServer : IAsyncDisposable
     /// How long the port stays open after the node has left. A neighbor that sees the connection close before the
     /// node's last response arrives would have to assume that its own handover failed.
     /// </summary>
-    private static readonly TimeSpan LingerAfterLeave = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan ShutdownDelayAfterLeave = TimeSpan.FromMilliseconds(200);
 
     private readonly NodeServerOptions _options;
     private readonly LinePrinter _printer;
     private readonly Action<string> _warn;
-    private readonly TaskCompletionSource<NodeHost> _startedHostSource = new(
+    private readonly TaskCompletionSource<NodeHost> _nodeHostStartedSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly TaskCompletionSource<NodeHost> _readyHostSource = new(
+    private readonly TaskCompletionSource<NodeHost> _nodeHostJoinedSource = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     );
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly CancellationTokenSource _registryPollCancellation = new();
     private readonly KestrelHost _grpcHost;
     private readonly PeerProtocolDetector _protocolDetector;
     private readonly RegistryClient? _registryClient;
@@ -51,16 +51,19 @@ internal sealed class NodeServer : IAsyncDisposable
         _registryClient = options.RegistryAddress is { } registry
             ? new RegistryClient(registry, options.Address, _protocolDetector, warn)
             : null;
-        _grpcHost = ChordListener.Create(options.Address);
+        _grpcHost = ChordGrpcHostFactory.Create(options.Address);
         _grpcHost.AddGrpcService(
-            new LegacyNodeService(_readyHostSource.Task, RefreshRegistryTableAsync),
-            ChordListener.MaxMessageBytes
+            new LegacyNodeService(_nodeHostJoinedSource.Task, RefreshRegistryTableAsync),
+            ChordGrpcHostFactory.MaxMessageBytes
         );
-        _grpcHost.AddGrpcService(new NodeCompatibilityService(_readyHostSource.Task), ChordListener.MaxMessageBytes);
-        _grpcHost.AddGrpcService(new ChordService(_readyHostSource.Task), ChordListener.MaxMessageBytes);
         _grpcHost.AddGrpcService(
-            new RingPeerService(_startedHostSource.Task, _grpcHost.Stopping),
-            ChordListener.MaxMessageBytes
+            new NodeCompatibilityService(_nodeHostJoinedSource.Task),
+            ChordGrpcHostFactory.MaxMessageBytes
+        );
+        _grpcHost.AddGrpcService(new ChordService(_nodeHostJoinedSource.Task), ChordGrpcHostFactory.MaxMessageBytes);
+        _grpcHost.AddGrpcService(
+            new RingPeerService(_nodeHostStartedSource.Task, _grpcHost.StoppingToken),
+            ChordGrpcHostFactory.MaxMessageBytes
         );
         _printer = new LinePrinter(output);
     }
@@ -68,14 +71,14 @@ internal sealed class NodeServer : IAsyncDisposable
     public NodeHost NodeHost => _nodeHost!;
 
     /// <summary>Ends when the node cannot go on.</summary>
-    public Task Completion => NodeHost.Completion;
+    public Task EventLoopExitTask => NodeHost.EventLoopExitTask;
 
     /// <summary>Listens, comes onto the ring, and says so on the output.</summary>
     /// <param name="output">Receives the console lines of the node.</param>
     /// <exception cref="ListenException">The port cannot be listened on.</exception>
     /// <exception cref="CommandException">The node to join can never be joined.</exception>
     /// <exception cref="RpcException">The registry does not answer or has no place.</exception>
-    public static async Task<NodeServer> StartAsync(
+    public static async Task<NodeServer> StartAndJoinRingAsync(
         NodeServerOptions options,
         TextWriter output,
         Action<string> warn,
@@ -96,7 +99,7 @@ internal sealed class NodeServer : IAsyncDisposable
             // for its place.
             await server._grpcHost.StartAsync(cancellation);
             await server.StartWebHostAsync(cancellation);
-            await server.JoinAsync(cancellation);
+            await server.CreateOrJoinRingAsync(cancellation);
             return server;
         }
         catch
@@ -108,9 +111,9 @@ internal sealed class NodeServer : IAsyncDisposable
 
     /// <summary>Hands the keys to the successor, and then informs the neighbors and the registry.</summary>
     /// <exception cref="CommandException">The node has left, but no other node took its keys.</exception>
-    public async Task LeaveAsync()
+    public async Task LeaveRingAndStopListeningAsync()
     {
-        await _stopSource.CancelAsync();
+        await _registryPollCancellation.CancelAsync();
         await _registryPollTask;
         if (_registryClient is not null)
         {
@@ -118,20 +121,20 @@ internal sealed class NodeServer : IAsyncDisposable
             await _registryClient.RefreshTableAsync(NodeHost, null, CancellationToken.None);
         }
 
-        await NodeHost.LeaveAsync();
-        await await Task.WhenAny(NodeHost.Completion, NodeHost.LeaveCompleted);
+        await NodeHost.BeginLeaveAsync();
+        await await Task.WhenAny(NodeHost.EventLoopExitTask, NodeHost.AllNodesLeftTask);
         var error = await NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) => nodes.Select(node => node.LeaveError).FirstOrDefault(error => error is not null)
         );
         if (_registryClient is not null)
         {
             await _registryClient.DeregisterAsync();
-            error ??= await new LegacyKeyHandover(NodeHost, _protocolDetector, _warn).HandOverKeysAsync();
+            error ??= await new LegacyKeyHandover(NodeHost, _protocolDetector, _warn).HandOverKeysToSuccessorAsync();
         }
 
-        await Task.Delay(LingerAfterLeave);
+        await Task.Delay(ShutdownDelayAfterLeave);
         await _grpcHost.StopAsync();
-        _printer.Print(LegacyProtocolStrings.ShuttingDownMessage);
+        _printer.EnqueueLine(LegacyProtocolStrings.ShuttingDownMessage);
         if (error is not null)
         {
             throw new CommandException(
@@ -143,9 +146,9 @@ internal sealed class NodeServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _startedHostSource.TrySetException(CreateStoppingError());
-        _readyHostSource.TrySetException(CreateStoppingError());
-        await _stopSource.CancelAsync();
+        _nodeHostStartedSource.TrySetException(CreateStoppingError());
+        _nodeHostJoinedSource.TrySetException(CreateStoppingError());
+        await _registryPollCancellation.CancelAsync();
         await _registryPollTask;
         await (_webHost?.DisposeAsync() ?? ValueTask.CompletedTask);
         _crawler?.Dispose();
@@ -154,7 +157,7 @@ internal sealed class NodeServer : IAsyncDisposable
         await (_nodeHost?.DisposeAsync() ?? ValueTask.CompletedTask);
         _registryClient?.Dispose();
         await _printer.DisposeAsync();
-        _stopSource.Dispose();
+        _registryPollCancellation.Dispose();
     }
 
     private static RpcException CreateStoppingError() =>
@@ -166,15 +169,15 @@ internal sealed class NodeServer : IAsyncDisposable
         {
             _crawler = new RingCrawler(_options.Address);
             var address = _options.Address with { Port = port };
-            _webHost = new KestrelHost { HostName = address.Host };
-            _webHost.ConfigureLimits(WebEndpoints.ConfigureLimits);
+            _webHost = new KestrelHost { PublicHostName = address.Host };
+            _webHost.ConfigureLimits(WebEndpoints.RaiseRequestLineLimit);
             _webHost.ListenHttp(KestrelHost.ResolveEndPoint(address), $"{address}, the port of the page,");
-            _webHost.MapRoutes(app => app.MapRingPages(_crawler, _options.TimeProvider));
+            _webHost.MapRoutes(app => app.MapRingPageAndApi(_crawler, _options.TimeProvider));
             await _webHost.StartAsync(cancellation);
         }
     }
 
-    private async Task JoinAsync(CancellationToken cancellation)
+    private async Task CreateOrJoinRingAsync(CancellationToken cancellation)
     {
         if (_registryClient is null)
         {
@@ -185,8 +188,10 @@ internal sealed class NodeServer : IAsyncDisposable
             await JoinWithRegistryAsync(_registryClient, cancellation);
         }
 
-        _readyHostSource.SetResult(NodeHost);
-        _printer.Print(await NodeHost.InvokeOnEventLoopAsync((nodes, _) => FormatStatusLine(nodes[0]), cancellation));
+        _nodeHostJoinedSource.SetResult(NodeHost);
+        _printer.EnqueueLine(
+            await NodeHost.InvokeOnEventLoopAsync((nodes, _) => FormatStatusLine(nodes[0]), cancellation)
+        );
     }
 
     private async Task JoinWithoutRegistryAsync(CancellationToken cancellation)
@@ -204,7 +209,7 @@ internal sealed class NodeServer : IAsyncDisposable
         );
         var nodes = ids.ConvertAll(id => CreateNode(chordOptions, id));
         var host = StartNodeHost(chordOptions, nodes);
-        _startedHostSource.SetResult(host);
+        _nodeHostStartedSource.SetResult(host);
         await host.InvokeOnEventLoopAsync(
             (_, now) =>
             {
@@ -228,16 +233,16 @@ internal sealed class NodeServer : IAsyncDisposable
             var chordOptions = _options.ToChordOptions(new IdSpace(bits, KeyHashAlgorithm.Adler32));
             var host = StartNodeHost(
                 chordOptions,
-                [CreateNode(chordOptions, chordOptions.IdSpace.NumberToId(registry.NodeId))]
+                [CreateNode(chordOptions, chordOptions.IdSpace.NumberToId(registry.AssignedNodeId))]
             );
             await registry.RefreshTableAsync(host, null, cancellation);
 
             // Others see it in the table already. What they say waits until it has its place: a node that says it has
             // none is not asked again for a while.
-            _startedHostSource.SetResult(host);
-            _registryPollTask = registry.PollTableAsync(host, _stopSource.Token);
+            _nodeHostStartedSource.SetResult(host);
+            _registryPollTask = registry.PollTableAsync(host, _registryPollCancellation.Token);
             await WaitUntilJoinedAsync(host, cancellation);
-            await new LegacyKeyHandover(host, _protocolDetector, _warn).TakeOverKeysAsync(cancellation);
+            await new LegacyKeyHandover(host, _protocolDetector, _warn).TakeOverKeysFromSuccessorAsync(cancellation);
         }
         catch (OperationCanceledException)
         {
@@ -249,7 +254,7 @@ internal sealed class NodeServer : IAsyncDisposable
 
     /// <summary>Waits until all nodes are on the ring, or the loop is broken.</summary>
     private static async Task WaitUntilJoinedAsync(NodeHost host, CancellationToken cancellation) =>
-        await await Task.WhenAny(host.JoinCompleted, host.Completion).WaitAsync(cancellation);
+        await await Task.WhenAny(host.AllNodesJoinedTask, host.EventLoopExitTask).WaitAsync(cancellation);
 
     private static void CreateOrJoinRing(ChordNode node, Instant now, NodeRef? seed)
     {
@@ -265,7 +270,7 @@ internal sealed class NodeServer : IAsyncDisposable
 
     private NodeHost StartNodeHost(ChordOptions chordOptions, IReadOnlyList<ChordNode> nodes)
     {
-        _nodeHost = new NodeHost(chordOptions, _options.Address, _options.TimeProvider, _printer.Print, _warn);
+        _nodeHost = new NodeHost(chordOptions, _options.Address, _options.TimeProvider, _printer.EnqueueLine, _warn);
         _nodeHost.Start(nodes);
         return _nodeHost;
     }

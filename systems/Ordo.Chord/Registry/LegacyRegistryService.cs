@@ -18,7 +18,7 @@ internal sealed class LegacyRegistryService(RegistryTableManager tableManager) :
         }
 
         return Task.FromResult(
-            ApplyTableChange(() => tableManager.RegisterNode(address)) is { } node
+            RunTableChangeMappingIoErrors(() => tableManager.RegisterNode(address)) is { } node
                 ? new register_output { Id = node.Id, M = $"{tableManager.Table.IdBits}" }
                 : new register_output { Id = LegacyProtocolStrings.NoNodeId, M = LegacyProtocolStrings.RingFullMessage }
         );
@@ -26,7 +26,7 @@ internal sealed class LegacyRegistryService(RegistryTableManager tableManager) :
 
     public override Task<deregister_output> deregister(deregister_input request, ServerCallContext context)
     {
-        var removed = ApplyTableChange(() => tableManager.RemoveNode(request.Id));
+        var removed = RunTableChangeMappingIoErrors(() => tableManager.RemoveNode(request.Id));
         var message = removed
             ? LegacyProtocolStrings.FormatDeregistered(request.Id)
             : LegacyProtocolStrings.FormatNodeNotFound(request.Id);
@@ -52,7 +52,7 @@ internal sealed class LegacyRegistryService(RegistryTableManager tableManager) :
     public override Task<connection_type_output> connection_type(
         connection_type_input request,
         ServerCallContext context
-    ) => Task.FromResult(new connection_type_output { Type = LegacyProtocolStrings.RegistryConnectionType });
+    ) => Task.FromResult(new connection_type_output { Type = LegacyProtocolStrings.RegistryPeerType });
 
     public override Task<save_output> save(save_input request, ServerCallContext context) =>
         throw CreateNodeOnlyMethodError("save");
@@ -72,7 +72,7 @@ internal sealed class LegacyRegistryService(RegistryTableManager tableManager) :
     private static RpcException CreateNodeOnlyMethodError(string method) =>
         new(new Status(StatusCode.Unimplemented, $"This is the registry: {method} is for a node."));
 
-    private static T ApplyTableChange<T>(Func<T> change)
+    private static T RunTableChangeMappingIoErrors<T>(Func<T> change)
     {
         try
         {

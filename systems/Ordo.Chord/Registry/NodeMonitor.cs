@@ -24,7 +24,7 @@ internal sealed class NodeMonitor(
 
     // Touched by the loop alone, in which every probe begins.
     private readonly Dictionary<string, LegacyProtocolClient> _clientsByAddress = new(StringComparer.Ordinal);
-    private RegistryTable? _lastPrunedTable;
+    private RegistryTable? _tableAtLastClientPrune;
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -43,7 +43,7 @@ internal sealed class NodeMonitor(
 
                 foreach (var node in StartDueProbes())
                 {
-                    inFlight.Add(CheckNodeAsync(node, stop));
+                    inFlight.Add(ProbeNodeAndRemoveIfDeadAsync(node, stop));
                 }
 
                 PruneUnusedClients();
@@ -65,7 +65,7 @@ internal sealed class NodeMonitor(
     {
         try
         {
-            return new ProbeOutcome.Identified((await peer.GetFingerTableAsync(stop)).Id);
+            return new ProbeOutcome.RespondedWithId((await peer.GetFingerTableAsync(stop)).Id);
         }
         catch (RpcException failure)
         {
@@ -87,7 +87,7 @@ internal sealed class NodeMonitor(
         }
     }
 
-    private async Task CheckNodeAsync(RegisteredNode node, CancellationToken stop)
+    private async Task ProbeNodeAndRemoveIfDeadAsync(RegisteredNode node, CancellationToken stop)
     {
         try
         {
@@ -130,9 +130,9 @@ internal sealed class NodeMonitor(
     private void PruneUnusedClients()
     {
         var table = tableManager.Table;
-        if (!ReferenceEquals(table, _lastPrunedTable))
+        if (!ReferenceEquals(table, _tableAtLastClientPrune))
         {
-            _lastPrunedTable = table;
+            _tableAtLastClientPrune = table;
             var needed = table.Nodes.Select(node => node.Address).ToHashSet(StringComparer.Ordinal);
             DisposeClients([.. _clientsByAddress.Keys.Where(address => !needed.Contains(address))]);
         }

@@ -27,5 +27,5 @@ internal sealed class RegistryCompatibilityService(RegistryTableManager tableMan
     }
 
     public override Task<ConnectResponse> connect(Empty request, ServerCallContext context) =>
-        Task.FromResult(new ConnectResponse { Type = LegacyProtocolStrings.CompatibilityRegistryConnectionType });
+        Task.FromResult(new ConnectResponse { Type = LegacyProtocolStrings.CompatibilityRegistryPeerType });
 }

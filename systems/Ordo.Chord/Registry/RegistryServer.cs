@@ -13,7 +13,7 @@ internal sealed class RegistryServer : IAsyncDisposable
 
     private readonly KestrelHost _grpcHost;
     private readonly StorageLock _directoryLock;
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly CancellationTokenSource _nodeMonitorCancellation = new();
     private Task _nodeMonitorTask = Task.CompletedTask;
 
     private RegistryServer(KestrelHost grpcHost, StorageLock directoryLock, RegistryTableManager tableManager)
@@ -23,7 +23,7 @@ internal sealed class RegistryServer : IAsyncDisposable
     }
 
     /// <summary>Completes when the registry has ended; with a failure when it could not go on.</summary>
-    public Task Completion => _nodeMonitorTask;
+    public Task NodeMonitorExitTask => _nodeMonitorTask;
 
     internal RegistryTableManager TableManager { get; }
 
@@ -37,7 +37,7 @@ internal sealed class RegistryServer : IAsyncDisposable
         Action<string> log
     )
     {
-        var (disk, directoryLock) = LockDirectory(options.DataDirectory);
+        var (disk, directoryLock) = CreateAndLockDataDirectory(options.DataDirectory);
         KestrelHost? grpcHost = null;
         try
         {
@@ -45,12 +45,12 @@ internal sealed class RegistryServer : IAsyncDisposable
             var table = await RegistryTableLoader.LoadOrCreateAsync(file, options, log);
             var tableManager = new RegistryTableManager(table, file, print);
             var monitor = new NodeMonitor(tableManager, options.FailureDetectorOptions, options.TimeProvider, log);
-            grpcHost = ChordListener.Create(options.Address);
+            grpcHost = ChordGrpcHostFactory.Create(options.Address);
             grpcHost.AddGrpcService(new LegacyRegistryService(tableManager), MaxRequestBytes);
             grpcHost.AddGrpcService(new RegistryCompatibilityService(tableManager), MaxRequestBytes);
             await grpcHost.StartAsync();
             var server = new RegistryServer(grpcHost, directoryLock, tableManager);
-            server._nodeMonitorTask = monitor.RunAsync(server._stopSource.Token);
+            server._nodeMonitorTask = monitor.RunAsync(server._nodeMonitorCancellation.Token);
             return server;
         }
         catch
@@ -67,18 +67,18 @@ internal sealed class RegistryServer : IAsyncDisposable
         try
         {
             await _grpcHost.StopAsync();
-            await _stopSource.CancelAsync();
+            await _nodeMonitorCancellation.CancelAsync();
             await _nodeMonitorTask;
         }
         finally
         {
             await _grpcHost.DisposeAsync();
-            _stopSource.Dispose();
+            _nodeMonitorCancellation.Dispose();
             _directoryLock.Dispose();
         }
     }
 
-    private static (PosixDisk Disk, StorageLock DirectoryLock) LockDirectory(string directory)
+    private static (PosixDisk Disk, StorageLock DirectoryLock) CreateAndLockDataDirectory(string directory)
     {
         try
         {

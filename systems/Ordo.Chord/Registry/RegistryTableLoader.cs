@@ -90,7 +90,7 @@ internal static class RegistryTableLoader
         }
 
         using var peer = new LegacyProtocolClient(parsed, timeout);
-        return await NodeMonitor.ProbeAsync(peer, cancellation) is ProbeOutcome.Identified identified
+        return await NodeMonitor.ProbeAsync(peer, cancellation) is ProbeOutcome.RespondedWithId identified
             && ids.Contains(identified.Id);
     }
 }

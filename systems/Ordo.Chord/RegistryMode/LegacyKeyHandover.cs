@@ -20,7 +20,7 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
     private static readonly TimeSpan TablePropagationDelay = TimeSpan.FromSeconds(1.5);
 
     /// <summary>Takes the keys of this node's range over, once it stands in the table.</summary>
-    public async Task TakeOverKeysAsync(CancellationToken cancellation)
+    public async Task TakeOverKeysFromSuccessorAsync(CancellationToken cancellation)
     {
         var (successor, from, to) = await host.InvokeOnEventLoopAsync(
             (nodes, _) => (nodes[0].RoutingTable.Successor, nodes[0].OwnedRange.Start, nodes[0].Self.Id),
@@ -61,7 +61,7 @@ internal sealed class LegacyKeyHandover(NodeHost host, PeerProtocolDetector peer
     /// Gives the keys of this node to its successor, once others have had time to see in the table that it is gone.
     /// </summary>
     /// <returns>Why some keys were not handed over, or null on success.</returns>
-    public async Task<string?> HandOverKeysAsync()
+    public async Task<string?> HandOverKeysToSuccessorAsync()
     {
         var (successor, entries) = await host.InvokeOnEventLoopAsync(
             (nodes, _) => (nodes[0].RoutingTable.Successor, GetOwnedEntries(nodes[0]))

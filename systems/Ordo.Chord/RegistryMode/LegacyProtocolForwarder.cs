@@ -25,7 +25,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<string, LegacyProtocolClient> _clientsByAddress = [];
-    private readonly Dictionary<ulong, long> _forwardedWrites = [];
+    private readonly Dictionary<ulong, long> _forwardedWriteTimestamps = [];
     private int _inFlightCallCount;
 
     /// <summary>The registry's table; null until there is one.</summary>
@@ -41,11 +41,11 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     {
         RegistryView = table;
         LegacyAddresses = legacyAddresses;
-        foreach (var (operationId, startedAt) in _forwardedWrites)
+        foreach (var (operationId, startedAt) in _forwardedWriteTimestamps)
         {
             if (Stopwatch.GetElapsedTime(startedAt) > CallTimeout * 2)
             {
-                _forwardedWrites.Remove(operationId);
+                _forwardedWriteTimestamps.Remove(operationId);
             }
         }
 
@@ -59,22 +59,22 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     }
 
     /// <summary>Takes a message for such a node; the loop calls this.</summary>
-    public void Forward(Envelope envelope)
+    public void ForwardOrAnswerMessage(Envelope envelope)
     {
         var (from, to, message) = envelope;
         switch (message)
         {
             case Operation operation when HostAndPort.TryParse(to.Address, out var address):
-                Forward(operation, to, address);
+                BeginForwardOperation(operation, to, address);
                 break;
-            case StoreRequest request when HostAndPort.TryParse(to.Address, out var address):
+            case StoreEntriesRequest request when HostAndPort.TryParse(to.Address, out var address):
                 _ = SaveEntriesOnPeerAsync(GetOrCreateClient(address), from, to, request);
                 break;
             case Ping ping:
                 post(new Envelope(to, from, new Pong(ping.RequestId)));
                 break;
             case LookupStepRequest lookup when RegistryView is not null:
-                var owner = RegistryView.FindOwner(lookup.Target);
+                var owner = RegistryView.FindOwner(lookup.TargetId);
                 post(
                     new Envelope(
                         to,
@@ -94,9 +94,12 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
     }
 
-    private void Forward(Operation operation, NodeRef to, HostAndPort address)
+    private void BeginForwardOperation(Operation operation, NodeRef to, HostAndPort address)
     {
-        if (operation.Kind.IsWrite() && !_forwardedWrites.TryAdd(operation.OperationId, Stopwatch.GetTimestamp()))
+        if (
+            operation.Kind.IsWrite()
+            && !_forwardedWriteTimestamps.TryAdd(operation.OperationId, Stopwatch.GetTimestamp())
+        )
         {
             // A classic node does not know that it was asked before: what the first call finds is the answer to this
             // one, too.
@@ -109,7 +112,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             post(
                 new Envelope(
                     to,
-                    operation.Origin,
+                    operation.OriginNode,
                     CreateOutcome(
                         operation,
                         to,
@@ -137,7 +140,12 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     /// <summary>
     /// Saves copies of a dead node of ours at the classic node that owns them by now, which keeps what it has already.
     /// </summary>
-    private async Task SaveEntriesOnPeerAsync(LegacyProtocolClient peer, NodeRef from, NodeRef to, StoreRequest request)
+    private async Task SaveEntriesOnPeerAsync(
+        LegacyProtocolClient peer,
+        NodeRef from,
+        NodeRef to,
+        StoreEntriesRequest request
+    )
     {
         var isFull = false;
         try
@@ -154,7 +162,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             isFull = true;
         }
 
-        post(new Envelope(to, from, new StoreResponse(request.RequestId, [], to.Id, isFull)));
+        post(new Envelope(to, from, new StoreEntriesResponse(request.RequestId, [], to.Id, isFull)));
     }
 
     private async Task ForwardOperationAsync(
@@ -167,7 +175,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         OperationOutcome outcome;
         try
         {
-            outcome = await CallAsync(peer, node, operation, table);
+            outcome = await ExecuteOperationOnLegacyPeerAsync(peer, node, operation, table);
         }
         catch (RpcException failure)
         {
@@ -188,10 +196,10 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
             Interlocked.Decrement(ref _inFlightCallCount);
         }
 
-        post(new Envelope(node, operation.Origin, outcome));
+        post(new Envelope(node, operation.OriginNode, outcome));
     }
 
-    private async Task<OperationOutcome> CallAsync(
+    private async Task<OperationOutcome> ExecuteOperationOnLegacyPeerAsync(
         LegacyProtocolClient peer,
         NodeRef node,
         Operation operation,
@@ -248,7 +256,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         NodeRef owner,
         OutcomeKind kind,
         string? error = null
-    ) => new(operation.RequestId, kind, owner, null, [.. operation.Path, owner], error);
+    ) => new(operation.RequestId, kind, owner, null, [.. operation.VisitedNodes, owner], error);
 
     /// <summary>
     /// The node that a classic answer tells by number and address; the one that was asked when it makes no sense.

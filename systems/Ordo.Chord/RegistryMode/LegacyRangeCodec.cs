@@ -16,7 +16,7 @@ internal static class LegacyRangeCodec
     /// <summary>
     /// How many ids are named in all. A ring of classic nodes is small; naming the ids of a wide one would take hours.
     /// </summary>
-    private const int MaxIds = 1024 * 1024;
+    private const int MaxIdsPerHandover = 1024 * 1024;
 
     /// <summary>The ids from one place, excluded, to another, a call at a time.</summary>
     public static IEnumerable<int[]> GetIdBatches(IdSpace space, RingId from, RingId to)
@@ -26,7 +26,7 @@ internal static class LegacyRangeCodec
         var last = (long)space.IdToNumber(to);
         last = last < first ? last + size : last;
         return Enumerable
-            .Range(0, (int)Math.Min(MaxIds, last - first + 1))
+            .Range(0, (int)Math.Min(MaxIdsPerHandover, last - first + 1))
             .Select(i => (int)((first + i) % size))
             .Chunk(IdsPerCall);
     }

@@ -25,24 +25,24 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     /// </summary>
     private static readonly TimeSpan ProbeRetryDelay = TimeSpan.FromSeconds(5);
 
-    private readonly HashSet<NodeRef> _nativeNodes = [];
+    private readonly HashSet<NodeRef> _ordoProtocolNodes = [];
     private readonly HashSet<NodeRef> _legacyNodes = [];
-    private readonly Dictionary<NodeRef, long> _unresponsiveSince = [];
+    private readonly Dictionary<NodeRef, long> _lastProbeTimeoutTimestamps = [];
 
     /// <summary>The addresses of classic nodes. Each look makes another set.</summary>
     public IReadOnlySet<string> LegacyAddresses { get; private set; } = new HashSet<string>();
 
     /// <summary>The nodes that have never answered, nor refused to: they may be there, and this one slow.</summary>
-    public IReadOnlyCollection<NodeRef> UnresponsiveNodes => [.. _unresponsiveSince.Keys];
+    public IReadOnlyCollection<NodeRef> UnresponsiveNodes => [.. _lastProbeTimeoutTimestamps.Keys];
 
     /// <summary>Asks the nodes that are not known yet, and forgets those that are no longer there.</summary>
     public async Task DetectAsync(IReadOnlyCollection<NodeRef> nodes, CancellationToken cancellation)
     {
-        _nativeNodes.IntersectWith(nodes);
+        _ordoProtocolNodes.IntersectWith(nodes);
         _legacyNodes.IntersectWith(nodes);
-        foreach (var removed in _unresponsiveSince.Keys.Except(nodes).ToList())
+        foreach (var removed in _lastProbeTimeoutTimestamps.Keys.Except(nodes).ToList())
         {
-            _unresponsiveSince.Remove(removed);
+            _lastProbeTimeoutTimestamps.Remove(removed);
         }
 
         var unknown = nodes.Where(IsProbeDue).ToArray();
@@ -52,14 +52,14 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     }
 
     /// <summary>Whether a node has ever answered, or asked.</summary>
-    public bool IsProtocolKnown(NodeRef node) => _nativeNodes.Contains(node) || _legacyNodes.Contains(node);
+    public bool IsProtocolKnown(NodeRef node) => _ordoProtocolNodes.Contains(node) || _legacyNodes.Contains(node);
 
     /// <summary>A node has asked for keys in the classic protocol: it is about to listen.</summary>
     public void MarkAsLegacy(NodeRef node)
     {
         if (!IsProtocolKnown(node))
         {
-            _unresponsiveSince.Remove(node);
+            _lastProbeTimeoutTimestamps.Remove(node);
             _legacyNodes.Add(node);
         }
     }
@@ -67,7 +67,8 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
     private bool IsProbeDue(NodeRef node) =>
         !IsProtocolKnown(node)
         && (
-            !_unresponsiveSince.TryGetValue(node, out var probedAt) || clock.GetElapsedTime(probedAt) > ProbeRetryDelay
+            !_lastProbeTimeoutTimestamps.TryGetValue(node, out var probedAt)
+            || clock.GetElapsedTime(probedAt) > ProbeRetryDelay
         );
 
     private async Task ProbeAsync(NodeRef node, CancellationToken cancellation)
@@ -76,13 +77,13 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
         var status = HostAndPort.TryParse(node.Address, out var address)
             ? await ProbeAsync(address, cancellation)
             : StatusCode.Unavailable;
-        lock (_unresponsiveSince)
+        lock (_lastProbeTimeoutTimestamps)
         {
-            _unresponsiveSince.Remove(node);
+            _lastProbeTimeoutTimestamps.Remove(node);
             switch (status)
             {
                 case StatusCode.OK:
-                    _nativeNodes.Add(node);
+                    _ordoProtocolNodes.Add(node);
                     break;
                 case StatusCode.Unimplemented:
                     _legacyNodes.Add(node);
@@ -90,7 +91,7 @@ internal sealed class PeerProtocolDetector(TimeProvider clock)
                 default:
                     if (clock.GetElapsedTime(startedAt) >= ProbeTimeout / 2)
                     {
-                        _unresponsiveSince[node] = clock.GetTimestamp();
+                        _lastProbeTimeoutTimestamps[node] = clock.GetTimestamp();
                     }
 
                     break;

@@ -32,7 +32,7 @@ internal sealed class RegistryClient(
     private readonly SemaphoreSlim _refreshLock = new(1);
     private bool _isRefreshFailing;
 
-    public int NodeId { get; private set; }
+    public int AssignedNodeId { get; private set; }
 
     /// <summary>Asks for a place.</summary>
     /// <returns>m: the ring has 2^m places.</returns>
@@ -55,7 +55,7 @@ internal sealed class RegistryClient(
             throw new RpcException(new Status(StatusCode.FailedPrecondition, error));
         }
 
-        NodeId = response.Id;
+        AssignedNodeId = response.Id;
         return bits;
     }
 
@@ -63,11 +63,13 @@ internal sealed class RegistryClient(
     {
         try
         {
-            await _protocolClient.DeregisterAsync(NodeId);
+            await _protocolClient.DeregisterAsync(AssignedNodeId);
         }
         catch (RpcException failure)
         {
-            warn($"the registry at {registry} was not told that node {NodeId} is gone: {failure.Status.Detail}");
+            warn(
+                $"the registry at {registry} was not told that node {AssignedNodeId} is gone: {failure.Status.Detail}"
+            );
         }
     }
 
@@ -77,7 +79,7 @@ internal sealed class RegistryClient(
         using var timer = new PeriodicTimer(PollInterval);
         try
         {
-            while (!host.Completion.IsCompleted && await timer.WaitForNextTickAsync(stop))
+            while (!host.EventLoopExitTask.IsCompleted && await timer.WaitForNextTickAsync(stop))
             {
                 await RefreshTableAsync(host, null, stop);
             }
@@ -98,12 +100,12 @@ internal sealed class RegistryClient(
             var table = await FetchTableAsync(host.Options.IdSpace, cancellation);
             if (table is null)
             {
-                await RegisterAgainAsync(host, cancellation);
+                await RegisterAgainWithNewIdAsync(host, cancellation);
                 table = await FetchTableAsync(host.Options.IdSpace, cancellation)
                     ?? throw new RpcException(
                         new Status(
                             StatusCode.FailedPrecondition,
-                            $"node {NodeId}, which it has just taken in, is not in its table"
+                            $"node {AssignedNodeId}, which it has just taken in, is not in its table"
                         )
                     );
             }
@@ -122,7 +124,7 @@ internal sealed class RegistryClient(
         }
         catch (RpcException failure)
         {
-            if (!_isRefreshFailing && !host.Completion.IsCompleted)
+            if (!_isRefreshFailing && !host.EventLoopExitTask.IsCompleted)
             {
                 _isRefreshFailing = true;
                 var isFull = failure.StatusCode == StatusCode.FailedPrecondition;
@@ -148,7 +150,7 @@ internal sealed class RegistryClient(
         pft_output fingerTable;
         try
         {
-            fingerTable = await _protocolClient.PopulateFingerTableAsync(NodeId, cancellation);
+            fingerTable = await _protocolClient.GetFingerTableFromRegistryAsync(AssignedNodeId, cancellation);
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
         {
@@ -157,7 +159,7 @@ internal sealed class RegistryClient(
         catch (RpcException failure) when (failure.StatusCode is StatusCode.Unknown or StatusCode.Internal)
         {
             // Registries of another make stumble over an id that they do not know.
-            var chordInfo = await _protocolClient.GetChordInfoAsync(cancellation);
+            var chordInfo = await _protocolClient.GetRegisteredNodesAsync(cancellation);
             if (IsRegisteredAsSelf(chordInfo.Info) == true)
             {
                 throw;
@@ -170,7 +172,7 @@ internal sealed class RegistryClient(
         return IsRegisteredAsSelf(entries) ?? !isComplete
             ? RegistryView.Parse(
                 space,
-                new NodeRef(space.NumberToId(NodeId), self.ToString()),
+                new NodeRef(space.NumberToId(AssignedNodeId), self.ToString()),
                 fingerTable.Predecessor,
                 entries.Concat(fingerTable.FingerTable)
             )
@@ -187,7 +189,7 @@ internal sealed class RegistryClient(
     {
         try
         {
-            return ((await _protocolClient.GetChordInfoAsync(cancellation)).Info, true);
+            return ((await _protocolClient.GetRegisteredNodesAsync(cancellation)).Info, true);
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.Unimplemented)
         {
@@ -203,7 +205,7 @@ internal sealed class RegistryClient(
         bool? isSelf = null;
         foreach (var text in entries)
         {
-            if (LegacyNodeEntry.TryParse(text, out var entry) && entry.Id == NodeId)
+            if (LegacyNodeEntry.TryParse(text, out var entry) && entry.Id == AssignedNodeId)
             {
                 isSelf = isSelf == true || entry.Address == self.ToString();
             }
@@ -224,14 +226,14 @@ internal sealed class RegistryClient(
     }
 
     /// <summary>Comes again with another id, when the registry took this node for dead or lost its table.</summary>
-    private async Task RegisterAgainAsync(NodeHost host, CancellationToken cancellation)
+    private async Task RegisterAgainWithNewIdAsync(NodeHost host, CancellationToken cancellation)
     {
-        var previousId = NodeId;
+        var previousId = AssignedNodeId;
         var space = host.Options.IdSpace;
         if (await RegisterAsync(cancellation) is var bits && bits != space.Bits)
         {
             await DeregisterAsync();
-            NodeId = previousId;
+            AssignedNodeId = previousId;
             throw new RpcException(
                 new Status(
                     StatusCode.FailedPrecondition,
@@ -240,7 +242,7 @@ internal sealed class RegistryClient(
             );
         }
 
-        warn($"the registry at {registry} knew node {previousId} no more: this is node {NodeId} from now on");
-        await host.ChangeNodeIdAsync(new NodeRef(space.NumberToId(NodeId), host.Address));
+        warn($"the registry at {registry} knew node {previousId} no more: this is node {AssignedNodeId} from now on");
+        await host.ReplaceNodeWithNewIdAsync(new NodeRef(space.NumberToId(AssignedNodeId), host.Address));
     }
 }

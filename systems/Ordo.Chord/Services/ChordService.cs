@@ -34,7 +34,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
                 ? RingMessageCodec.ToWire(predecessor)
                 : null,
             Successors = { node.RoutingTable.Successors.Select(RingMessageCodec.ToWire) },
-            Fingers = { GetFingerRanges(node) },
+            Fingers = { GroupConsecutiveFingers(node) },
             KeyCount = keys,
             ReplicaCount = node.Store.LiveKeyCount - keys,
             RangeStart = RingMessageCodec.ToWire(node.OwnedRange.Start),
@@ -43,7 +43,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
     }
 
     /// <summary>Fingers that follow each other and lead to the same node are told as one.</summary>
-    private static IEnumerable<Finger> GetFingerRanges(ChordNode node)
+    private static IEnumerable<Finger> GroupConsecutiveFingers(ChordNode node)
     {
         var fingers = node.RoutingTable.Fingers;
         for (var first = 0; first < fingers.Count; )
@@ -130,7 +130,7 @@ internal sealed class ChordService(Task<NodeHost> hostReady) : V1.Chord.ChordBas
         return new LookupReply
         {
             KeyId = RingMessageCodec.ToWire(keyId),
-            Path = { outcome.Path.Select(RingMessageCodec.ToWire) },
+            Path = { outcome.VisitedNodes.Select(RingMessageCodec.ToWire) },
             Found = outcome.Kind == OutcomeKind.Success,
         };
     }

@@ -18,7 +18,7 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
     /// <summary>
     /// How much one answer hands over, as other programs take 4 MiB; the rest is saved at its new owner one by one.
     /// </summary>
-    private const int MaxHandoverBytes = 3 * 1024 * 1024;
+    private const int MaxHandoverResponseBytes = 3 * 1024 * 1024;
 
     /// <summary>
     /// The fingers as a classic table has them: each node once, where it comes first; alone, itself.
@@ -108,7 +108,7 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
             (nodes, _) =>
             {
                 var output = new deligate_output();
-                var remainingBytes = MaxHandoverBytes;
+                var remainingBytes = MaxHandoverResponseBytes;
                 foreach (var entry in GetLiveEntriesByKeyId(nodes[0], ids))
                 {
                     remainingBytes -= entry.SizeInBytes;
@@ -154,7 +154,7 @@ internal sealed class LegacyNodeService(Task<NodeHost> hostReady, Func<int, Canc
     public override Task<connection_type_output> connection_type(
         connection_type_input request,
         ServerCallContext context
-    ) => Task.FromResult(new connection_type_output { Type = LegacyProtocolStrings.NodeConnectionType });
+    ) => Task.FromResult(new connection_type_output { Type = LegacyProtocolStrings.NodePeerType });
 
     public override Task<register_output> register(register_input request, ServerCallContext context) =>
         throw CreateRegistryOnlyMethodError("register");

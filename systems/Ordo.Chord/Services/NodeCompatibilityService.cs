@@ -47,7 +47,7 @@ internal sealed class NodeCompatibilityService(Task<NodeHost> hostReady) : NodeS
             (nodes, _) => host.Options.IdSpace.ToLegacyId(nodes[0].Self.Id),
             context.CancellationToken
         );
-        return new ConnectResponse { Type = LegacyProtocolStrings.FormatCompatibilityNodeConnectionType(id) };
+        return new ConnectResponse { Type = LegacyProtocolStrings.FormatCompatibilityNodePeerType(id) };
     }
 
     private async Task<NodeActionResponse> ExecuteAsync(
@@ -65,7 +65,7 @@ internal sealed class NodeCompatibilityService(Task<NodeHost> hostReady) : NodeS
             context.CancellationToken
         );
         var id = host.Options.IdSpace.ToLegacyId(outcome.Owner!.Id);
-        var node = LegacyProtocolStrings.FormatCompatibilityNodeConnectionType(id);
+        var node = LegacyProtocolStrings.FormatCompatibilityNodePeerType(id);
         return new NodeActionResponse
         {
             Status = outcome.Kind == OutcomeKind.Success,

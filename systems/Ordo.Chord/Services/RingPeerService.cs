@@ -17,7 +17,7 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
     /// <summary>
     /// From this size on a stream waits until the loop has the message, so that little waits for the loop.
     /// </summary>
-    private const int LargeMessageBytes = 32 * 1024;
+    private const int LargeMessageThresholdBytes = 32 * 1024;
 
     public override async Task<GetRingInfoResponse> GetRingInfo(GetRingInfoRequest request, ServerCallContext context)
     {
@@ -103,6 +103,12 @@ internal sealed class RingPeerService(Task<NodeHost> hostReady, CancellationToke
             throw new RpcException(new Status(StatusCode.InvalidArgument, error));
         }
 
-        await host.ReceiveAsync(from, to, message, envelope.CalculateSize() >= LargeMessageBytes, cancellation);
+        await host.EnqueueReceivedMessageAsync(
+            from,
+            to,
+            message,
+            envelope.CalculateSize() >= LargeMessageThresholdBytes,
+            cancellation
+        );
     }
 }

@@ -43,11 +43,11 @@ internal sealed class PeerLink : IAsyncDisposable
         }
     );
 
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly CancellationTokenSource _streamCancellation = new();
     private readonly PeerChannel _channel;
     private readonly string _ringSettings;
     private readonly Action<PeerLink, Status> _onConnectionLost;
-    private readonly Task _runTask;
+    private readonly Task _sendStreamTask;
     private long _queuedBytes;
 
     /// <summary>Opens the way.</summary>
@@ -56,20 +56,20 @@ internal sealed class PeerLink : IAsyncDisposable
     /// </param>
     public PeerLink(HostAndPort address, string ringSettings, Action<PeerLink, Status> onConnectionLost)
     {
-        Address = address.ToString();
+        PeerAddress = address.ToString();
         _ringSettings = ringSettings;
         _onConnectionLost = onConnectionLost;
         _channel = new PeerChannel(address, ConnectTimeout, KeepAliveInterval);
-        _runTask = Task.Run(RunAsync);
+        _sendStreamTask = Task.Run(RunSendStreamAsync);
     }
 
-    public string Address { get; }
+    public string PeerAddress { get; }
 
     /// <summary>When it was last used, as a number that grows: for whoever has too many links.</summary>
     public long LastUseSequenceNumber { get; set; }
 
     /// <summary>Sends a message; false when too many wait already.</summary>
-    public bool Send(Envelope envelope)
+    public bool TryEnqueue(Envelope envelope)
     {
         var bytes = envelope.CalculateSize();
         return Interlocked.Add(ref _queuedBytes, bytes) <= MaxQueuedBytes
@@ -77,32 +77,32 @@ internal sealed class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Closes the link once what waits has been sent. Nobody counts as out of reach by that.</summary>
-    public async Task CloseAsync()
+    public async Task FlushAndCloseAsync()
     {
         _sendQueue.Writer.TryComplete();
-        await Task.WhenAny(_runTask, Task.Delay(CloseTimeout));
+        await Task.WhenAny(_sendStreamTask, Task.Delay(CloseTimeout));
         await DisposeAsync();
     }
 
     public async ValueTask DisposeAsync()
     {
         _sendQueue.Writer.TryComplete();
-        await _stopSource.CancelAsync();
-        await _runTask;
+        await _streamCancellation.CancelAsync();
+        await _sendStreamTask;
         _channel.Dispose();
-        _stopSource.Dispose();
+        _streamCancellation.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunSendStreamAsync()
     {
         var headers = new Metadata { { RingPeerService.RingSettingsHeader, _ringSettings } };
         using var call = new Ring.RingClient(_channel.Invoker).SendMessages(
             headers,
-            cancellationToken: _stopSource.Token
+            cancellationToken: _streamCancellation.Token
         );
         var writeTask = WriteBatchesAsync(call.RequestStream);
         await ((Task)call.ResponseAsync).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_stopSource.IsCancellationRequested)
+        if (!_streamCancellation.IsCancellationRequested)
         {
             _onConnectionLost(this, call.GetStatus());
         }

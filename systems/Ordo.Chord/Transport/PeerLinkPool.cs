@@ -21,7 +21,7 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
     private readonly Dictionary<string, PeerLink> _links = [];
     private readonly HashSet<string> _warnedAddresses = [];
     private readonly HashSet<Task> _closeTasks = [];
-    private long _useCounter;
+    private long _lastLinkUseSequenceNumber;
 
     public int Count
     {
@@ -40,7 +40,7 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
         {
             onConnectionLost(envelope.To.Address);
         }
-        else if (!link.Send(RingMessageCodec.Encode(envelope)))
+        else if (!link.TryEnqueue(RingMessageCodec.Encode(envelope)))
         {
             OnLinkFailed(link, new Status(StatusCode.Unavailable, "it takes nothing any more"));
         }
@@ -78,7 +78,7 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
                 _links.Add(address, link = new PeerLink(parsed, ringSettings, OnLinkFailed));
             }
 
-            link.LastUseSequenceNumber = ++_useCounter;
+            link.LastUseSequenceNumber = ++_lastLinkUseSequenceNumber;
             return link;
         }
     }
@@ -88,8 +88,8 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
         if (_links.Count >= MaxLinks)
         {
             var oldest = _links.Values.MinBy(link => link.LastUseSequenceNumber)!;
-            _links.Remove(oldest.Address);
-            BeginCloseLocked(oldest.CloseAsync);
+            _links.Remove(oldest.PeerAddress);
+            BeginCloseLocked(oldest.FlushAndCloseAsync);
         }
     }
 
@@ -97,21 +97,21 @@ internal sealed class PeerLinkPool(string ringSettings, Action<string> onConnect
     {
         lock (_lock)
         {
-            if (!_links.TryGetValue(link.Address, out var current) || current != link)
+            if (!_links.TryGetValue(link.PeerAddress, out var current) || current != link)
             {
                 return;
             }
 
-            _links.Remove(link.Address);
+            _links.Remove(link.PeerAddress);
             BeginCloseLocked(() => link.DisposeAsync().AsTask());
             var isRejection = reason.StatusCode is StatusCode.FailedPrecondition or StatusCode.InvalidArgument; // A classic node has no such method, which the next table tells.
-            if (isRejection && _warnedAddresses.Count < MaxWarnedAddresses && _warnedAddresses.Add(link.Address))
+            if (isRejection && _warnedAddresses.Count < MaxWarnedAddresses && _warnedAddresses.Add(link.PeerAddress))
             {
-                warn($"{link.Address} refuses to talk: {reason.Detail}");
+                warn($"{link.PeerAddress} refuses to talk: {reason.Detail}");
             }
         }
 
-        onConnectionLost(link.Address);
+        onConnectionLost(link.PeerAddress);
     }
 
     /// <summary>Begins to close a link. That is not waited for here: the link itself calls this at its end.</summary>

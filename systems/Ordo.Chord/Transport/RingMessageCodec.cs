@@ -114,7 +114,7 @@ internal static class RingMessageCodec
                 wire.Ping = EmptyMessage;
                 break;
             case LookupStepRequest lookup:
-                wire.LookupStepRequest = new Wire.LookupStepRequest { Target = ToWire(lookup.Target) };
+                wire.LookupStepRequest = new Wire.LookupStepRequest { Target = ToWire(lookup.TargetId) };
                 break;
             case NeighborsRequest:
                 wire.NeighborsRequest = EmptyMessage;
@@ -122,7 +122,7 @@ internal static class RingMessageCodec
             case NotifyRequest notify:
                 wire.NotifyRequest = new Wire.NotifyRequest
                 {
-                    RangeStart = ToWire(notify.RangeStart),
+                    RangeStart = ToWire(notify.ClaimedRangeStart),
                     IsJoining = notify.IsJoining,
                 };
                 break;
@@ -133,10 +133,10 @@ internal static class RingMessageCodec
                     RangeStart = ToWire(leaving.RangeStart),
                     ConfirmedStart = ToWire(leaving.ConfirmedStart),
                     Successors = { leaving.Successors.Select(ToWire) },
-                    Contacts = { leaving.Contacts.Select(ToWire) },
+                    Contacts = { leaving.KnownHosts.Select(ToWire) },
                 };
                 break;
-            case StoreRequest store:
+            case StoreEntriesRequest store:
                 wire.StoreRequest = new Wire.StoreRequest
                 {
                     Entries = { store.Entries.Select(ToWire) },
@@ -148,7 +148,7 @@ internal static class RingMessageCodec
                 }
 
                 break;
-            case FetchRequest fetch:
+            case FetchEntriesRequest fetch:
                 wire.FetchRequest = new Wire.FetchRequest { Names = { fetch.Names.Select(ToWire) } };
                 break;
             case FetchRangeRequest fetch:
@@ -159,7 +159,7 @@ internal static class RingMessageCodec
                     After = fetch.After is { } after ? ToWire(after) : null,
                 };
                 break;
-            case CompareRequest compare:
+            case CompareDigestsRequest compare:
                 wire.CompareRequest = new Wire.CompareRequest
                 {
                     From = ToWire(compare.From),
@@ -168,7 +168,7 @@ internal static class RingMessageCodec
                     {
                         compare.Digests.Select(part => new Wire.Digest { Count = part.Count, Sum = part.HashSum }),
                     },
-                    AssignsReplica = compare.AssignsReplica,
+                    AssignsReplica = compare.MakesReceiverReplica,
                 };
                 break;
             default:
@@ -210,23 +210,23 @@ internal static class RingMessageCodec
             case NotifyResponse notified:
                 wire.NotifyResponse = new Wire.NotifyResponse { Predecessor = ToWireOrNull(notified.Predecessor) };
                 break;
-            case StoreResponse stored:
+            case StoreEntriesResponse stored:
                 wire.StoreResponse = new Wire.StoreResponse
                 {
                     NewerEntries = { stored.NewerEntries.Select(ToWire) },
-                    RangeStart = ToWire(stored.RangeStart),
-                    IsFull = stored.IsFull,
-                    MustKeepCopies = stored.MustKeepCopies,
+                    RangeStart = ToWire(stored.ResponderRangeStart),
+                    IsFull = stored.IsResponderStoreFull,
+                    MustKeepCopies = stored.SenderMustKeepCopies,
                 };
                 break;
-            case FetchResponse fetched:
+            case FetchEntriesResponse fetched:
                 wire.FetchResponse = new Wire.FetchResponse
                 {
                     Entries = { fetched.Entries.Select(ToWire) },
                     HasMore = fetched.HasMore,
                 };
                 break;
-            case CompareResponse compared:
+            case CompareDigestsResponse compared:
                 wire.CompareResponse = new Wire.CompareResponse
                 {
                     Differences = { compared.Differences.Select(ToWire) },
@@ -241,7 +241,7 @@ internal static class RingMessageCodec
     {
         var wire = new Wire.Operation
         {
-            Origin = ToWire(operation.Origin),
+            Origin = ToWire(operation.OriginNode),
             Kind = (Wire.OperationKind)(operation.Kind + 1),
             Key = operation.Key,
             KeyId = ToWire(operation.KeyId),
@@ -254,7 +254,7 @@ internal static class RingMessageCodec
             wire.Text = operation.Text;
         }
 
-        foreach (var node in operation.Path)
+        foreach (var node in operation.VisitedNodes)
         {
             wire.Path.Add(ToWire(node));
         }
@@ -275,7 +275,7 @@ internal static class RingMessageCodec
             wire.Text = outcome.Text;
         }
 
-        foreach (var node in outcome.Path)
+        foreach (var node in outcome.VisitedNodes)
         {
             wire.Path.Add(ToWire(node));
         }
@@ -321,9 +321,9 @@ internal static class RingMessageCodec
         var wire = new Wire.Difference
         {
             SubrangeIndex = difference.SubrangeIndex,
-            HasSummaries = difference.Summaries is not null,
+            HasSummaries = difference.EntrySummaries is not null,
         };
-        foreach (var summary in difference.Summaries ?? [])
+        foreach (var summary in difference.EntrySummaries ?? [])
         {
             wire.Summaries.Add(new Wire.Summary { Name = ToWire(summary.Name), Version = ToWire(summary.Version) });
         }
@@ -382,26 +382,26 @@ internal static class RingMessageCodec
                 Wire.Envelope.MessageOneofCase.LeaveResponse => new LeaveResponse(wire.RequestId),
                 Wire.Envelope.MessageOneofCase.Operation => ReadOperation(wire.RequestId, wire.Operation),
                 Wire.Envelope.MessageOneofCase.Outcome => ReadOutcome(wire.RequestId, wire.Outcome),
-                _ => ReadStoreMessage(wire),
+                _ => ReadReplicationMessage(wire),
             };
 
-        private RingMessage? ReadStoreMessage(Wire.Envelope wire) =>
+        private RingMessage? ReadReplicationMessage(Wire.Envelope wire) =>
             wire.MessageCase switch
             {
-                Wire.Envelope.MessageOneofCase.StoreRequest => new StoreRequest(
+                Wire.Envelope.MessageOneofCase.StoreRequest => new StoreEntriesRequest(
                     wire.RequestId,
                     ReadEntries(wire.StoreRequest.Entries),
                     wire.StoreRequest.HasReplicaRangeStart ? ReadId(wire.StoreRequest.ReplicaRangeStart) : null,
                     wire.StoreRequest.IsHandover
                 ),
-                Wire.Envelope.MessageOneofCase.StoreResponse => new StoreResponse(
+                Wire.Envelope.MessageOneofCase.StoreResponse => new StoreEntriesResponse(
                     wire.RequestId,
                     ReadEntries(wire.StoreResponse.NewerEntries),
                     ReadId(wire.StoreResponse.RangeStart),
                     wire.StoreResponse.IsFull,
                     wire.StoreResponse.MustKeepCopies
                 ),
-                Wire.Envelope.MessageOneofCase.FetchRequest => new FetchRequest(
+                Wire.Envelope.MessageOneofCase.FetchRequest => new FetchEntriesRequest(
                     wire.RequestId,
                     ReadList(wire.FetchRequest.Names, ReadEntryName)
                 ),
@@ -411,19 +411,19 @@ internal static class RingMessageCodec
                     ReadId(wire.FetchRangeRequest.To),
                     wire.FetchRangeRequest.After is { } after ? ReadEntryName(after) : null
                 ),
-                Wire.Envelope.MessageOneofCase.FetchResponse => new FetchResponse(
+                Wire.Envelope.MessageOneofCase.FetchResponse => new FetchEntriesResponse(
                     wire.RequestId,
                     ReadEntries(wire.FetchResponse.Entries),
                     wire.FetchResponse.HasMore
                 ),
-                Wire.Envelope.MessageOneofCase.CompareRequest => new CompareRequest(
+                Wire.Envelope.MessageOneofCase.CompareRequest => new CompareDigestsRequest(
                     wire.RequestId,
                     ReadId(wire.CompareRequest.From),
                     ReadId(wire.CompareRequest.To),
                     ReadList(wire.CompareRequest.Digests, part => new RangeDigest(part.Count, part.Sum)),
                     wire.CompareRequest.AssignsReplica
                 ),
-                Wire.Envelope.MessageOneofCase.CompareResponse => new CompareResponse(
+                Wire.Envelope.MessageOneofCase.CompareResponse => new CompareDigestsResponse(
                     wire.RequestId,
                     ReadList(wire.CompareResponse.Differences, ReadSubrangeDifference)
                 ),

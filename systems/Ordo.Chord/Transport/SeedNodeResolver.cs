@@ -10,7 +10,7 @@ namespace Ordo.Chord.Transport;
 /// </summary>
 internal static class SeedNodeResolver
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CallTimeoutAndRetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Asks an address until a node of a ring answers there.</summary>
     /// <exception cref="CommandException">Whoever is there can never be joined.</exception>
@@ -21,7 +21,7 @@ internal static class SeedNodeResolver
         CancellationToken cancellation
     )
     {
-        using var channel = new PeerChannel(address, Timeout);
+        using var channel = new PeerChannel(address, CallTimeoutAndRetryDelay);
         var client = new Ring.RingClient(channel.Invoker);
         var warned = false;
         while (true)
@@ -61,7 +61,7 @@ internal static class SeedNodeResolver
                 warn($"nobody leads onto a ring at {address} ({error}): trying again until somebody does");
             }
 
-            await Task.Delay(Timeout, cancellation);
+            await Task.Delay(CallTimeoutAndRetryDelay, cancellation);
         }
     }
 }

@@ -64,7 +64,7 @@ internal sealed record NodeDetails(
     string Address,
     string? Predecessor,
     IReadOnlyList<string> Successors,
-    IReadOnlyList<FingerInfo> Fingers,
+    IReadOnlyList<FingerGroupInfo> Fingers,
     long? KeyCount,
     long? ReplicaCount,
     double RangeStartFraction,
@@ -84,7 +84,7 @@ internal sealed record NodeDetails(
 /// </param>
 /// <param name="StartFraction">Where the first one begins, 0 to 1.</param>
 /// <param name="Node">The id of the first node at that place or after it.</param>
-internal sealed record FingerInfo(int FirstIndex, int LastIndex, double StartFraction, string Node);
+internal sealed record FingerGroupInfo(int FirstIndex, int LastIndex, double StartFraction, string Node);
 
 /// <summary>The way of one lookup.</summary>
 /// <param name="RingFraction">The key's place, 0 to 1.</param>

@@ -31,13 +31,13 @@ internal static class WebEndpoints
     /// <summary>
     /// Lets the longest key through: Kestrel refuses request lines above 8 KiB before any route sees them.
     /// </summary>
-    public static void ConfigureLimits(KestrelServerLimits limits) =>
+    public static void RaiseRequestLineLimit(KestrelServerLimits limits) =>
         limits.MaxRequestLineSize = Math.Max(limits.MaxRequestLineSize, MaxRequestLineBytes);
 
     /// <summary>Adds <c>/</c>, the page's files and <c>/api/…</c>.</summary>
     /// <param name="inspector">What the node knows.</param>
     /// <param name="timeProvider">The clock that spaces the looks at the ring.</param>
-    public static void MapRingPages(
+    public static void MapRingPageAndApi(
         this IEndpointRouteBuilder routes,
         IRingInspector inspector,
         TimeProvider timeProvider

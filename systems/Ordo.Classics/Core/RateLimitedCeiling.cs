@@ -20,7 +20,7 @@ internal sealed class RateLimitedCeiling(long step, TimeSpan interval)
     /// <param name="number">The number that another server has sent.</param>
     /// <param name="storedNumber">A number that this server has stored. The limit is never below it.</param>
     /// <param name="now">The current time.</param>
-    public bool TryAllow(long number, long storedNumber, Instant now)
+    public bool TryRaiseToAllow(long number, long storedNumber, Instant now)
     {
         _ceiling = Math.Max(_ceiling, storedNumber);
         if (number > _ceiling && now >= _nextRaiseAt)

@@ -13,7 +13,7 @@ namespace Ordo.Classics.Files;
 internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Action<string> print, CancellationToken stop)
 {
     /// <summary>The length of the longest command in base64, with an optional CR LF.</summary>
-    private const int MaxRequestBytes = (FileCommand.MaxLength / 3 * 4) + 2;
+    private const int MaxRequestBytes = (FileCommand.MaxCommandLineLength / 3 * 4) + 2;
 
     /// <summary>A long response is encoded and sent in chunks of this many characters.</summary>
     private const int ResponseChunkLength = 16 * 1024;
@@ -26,7 +26,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
     /// <summary>
     /// A request has no terminator. It is complete if it is valid base64 and this much silence follows.
     /// </summary>
-    private static readonly TimeSpan RequestIdleTimeout = TimeSpan.FromMilliseconds(30);
+    private static readonly TimeSpan EndOfRequestSilence = TimeSpan.FromMilliseconds(30);
 
     public async Task ServeAsync(ConnectionContext client)
     {
@@ -36,8 +36,8 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
             if (await ReadRequestAsync(client.Transport.Input) is { } line)
             {
                 KestrelHost.MarkConnectionActive(client);
-                await WriteResponseAsync(client.Transport.Output, await ExecuteAsync(line));
-                await WaitForCloseAsync(client);
+                await WriteResponseAsync(client.Transport.Output, await ParseAndSubmitCommandAsync(line));
+                await DrainUntilClientClosesAsync(client);
             }
         }
         catch (Exception error) when (error is IOException or OperationCanceledException)
@@ -59,7 +59,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
             using var idleTimeout = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token);
             if (line is not null)
             {
-                idleTimeout.CancelAfter(RequestIdleTimeout);
+                idleTimeout.CancelAfter(EndOfRequestSilence);
             }
 
             ReadResult read;
@@ -77,7 +77,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
             var isEmpty = buffer.IsEmpty;
             var isTooLong = buffer.Length > MaxRequestBytes;
             var hasEnded = read.IsCompleted || isTooLong || buffer.PositionOf((byte)'\n') is not null;
-            line = isTooLong ? null : Base64Message.Decode(Encoding.ASCII.GetString(buffer))?[0];
+            line = isTooLong ? null : Base64StringListCodec.Decode(Encoding.ASCII.GetString(buffer))?[0];
             input.AdvanceTo(hasEnded ? buffer.End : buffer.Start, buffer.End);
             if (hasEnded)
             {
@@ -110,7 +110,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
         }
     }
 
-    private async Task<string> ExecuteAsync(string line)
+    private async Task<string> ParseAndSubmitCommandAsync(string line)
     {
         if (!FileCommand.TryParse(line, out var command))
         {
@@ -123,7 +123,7 @@ internal sealed class ClientConnectionHandler(NodeEventLoop<Message> loop, Actio
     }
 
     /// <summary>Waits briefly for the client to close. Closing with unread data could discard the response.</summary>
-    private static async Task WaitForCloseAsync(ConnectionContext client)
+    private static async Task DrainUntilClientClosesAsync(ConnectionContext client)
     {
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1));
         try

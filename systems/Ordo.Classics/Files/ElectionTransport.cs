@@ -22,14 +22,14 @@ internal sealed class ElectionTransport(
     private const int MaxQueuedMessages = 64;
 
     /// <summary>The sender closes an unused connection well before the receiver's read timeout.</summary>
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan OutgoingConnectionIdleTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<int, Channel<Message>> _sendQueuesByPeer = peers.ToDictionary(
         peer => peer.Number,
         _ => Channel.CreateBounded<Message>(MaxQueuedMessages)
     );
 
-    public void Send(int peer, ElectionMessage message) => _sendQueuesByPeer[peer].Writer.TryWrite(message);
+    public void EnqueueForPeer(int peer, ElectionMessage message) => _sendQueuesByPeer[peer].Writer.TryWrite(message);
 
     /// <summary>Sends queued messages in the background until the server stops.</summary>
     public void StartSending()
@@ -41,7 +41,7 @@ internal sealed class ElectionTransport(
     }
 
     /// <summary>Serves an incoming connection. Anything but an election message from a peer closes it.</summary>
-    public async Task ServeConnectionAsync(ConnectionContext connection)
+    public async Task ServeIncomingConnectionAsync(ConnectionContext connection)
     {
         try
         {
@@ -67,7 +67,7 @@ internal sealed class ElectionTransport(
         {
             try
             {
-                await SendUntilIdleAsync(peer, queue);
+                await ConnectAndSendUntilIdleTimeoutAsync(peer, queue);
             }
             catch (Exception error) when (PeerStream.IsConnectionError(error))
             {
@@ -81,7 +81,7 @@ internal sealed class ElectionTransport(
         }
     }
 
-    private async Task SendUntilIdleAsync(FilesServerConfig peer, ChannelReader<Message> queue)
+    private async Task ConnectAndSendUntilIdleTimeoutAsync(FilesServerConfig peer, ChannelReader<Message> queue)
     {
         await using var stream = await PeerStream.ConnectAsync(peer.Host, peer.ElectionPort, stop);
         using var idle = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -91,7 +91,7 @@ internal sealed class ElectionTransport(
         var closed = stream.ReadAsync(new byte[1], idle.Token).AsTask();
         while (true)
         {
-            idle.CancelAfter(IdleTimeout);
+            idle.CancelAfter(OutgoingConnectionIdleTimeout);
             await PeerStream.WriteQueuedAsync(queue, output, idle.Token);
             await Task.WhenAny(closed, queue.WaitToReadAsync(idle.Token).AsTask());
             if (idle.IsCancellationRequested)

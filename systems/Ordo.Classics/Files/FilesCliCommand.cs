@@ -35,7 +35,7 @@ internal static class FilesCliCommand
             dataOption,
             CreateClientCommand(),
         };
-        command.SetServerAction(
+        command.SetRunUntilShutdownAction(
             async (parseResult, stop) =>
             {
                 await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
@@ -57,8 +57,8 @@ internal static class FilesCliCommand
                         await RunServerAsync(number, configPath, historyPath, directory, printer, stop);
                         break;
                     default:
-                        printer.Print("[!] USAGE:");
-                        printer.Print(
+                        printer.EnqueueLine("[!] USAGE:");
+                        printer.EnqueueLine(
                             "    $ ordo classic files <int server_num> <config file path> [<transaction-history-file>]"
                         );
                         throw new CommandException("A server needs its number and the file that names all servers.");
@@ -71,9 +71,9 @@ internal static class FilesCliCommand
     private static Task RunClusterAsync(string directory, LinePrinter printer, CancellationToken stop)
     {
         var configPath = Path.Combine(directory, "servers.config");
-        return ServerProcessGroup.RunAllAsync(
+        return ServerProcessGroup.EnsureConfigAndRunServersAsync(
             configPath,
-            FilesConfig.DefaultContents,
+            FilesConfig.DefaultFileContents,
             path => FilesConfig.Read(path).Select(server => (server.Number, BuildArguments(server))),
             printer,
             stop
@@ -102,7 +102,7 @@ internal static class FilesCliCommand
             servers,
             Path.Combine(directory, $"server-{self.Number}"),
             historyPath,
-            line => printer.Print(LineSanitizer.Sanitize(line)), // Lines quote commands, which may contain control characters.
+            line => printer.EnqueueLine(LineSanitizer.Sanitize(line)), // Lines quote commands, which may contain control characters.
             stop
         );
     }

@@ -60,12 +60,12 @@ internal static class FilesClient
 
     private static async Task<string> SendCommandAsync(HostAndPort server, string line)
     {
-        var response = await TcpRequestClient.SendAsync(
+        var response = await TcpRequestClient.SendAndReadResponseAsync(
             server,
-            Base64Message.Encode(line),
+            Base64StringListCodec.Encode(line),
             $"Cannot reach a server at {server}. Start one with 'ordo {SystemCommand.Name} files'."
         );
-        return Base64Message.Decode(response) is [{ Length: > 0 } text, ..]
+        return Base64StringListCodec.Decode(response) is [{ Length: > 0 } text, ..]
             ? text
             : throw new CommandException(
                 $"{server} sent no valid response, so the outcome is unknown. Check that it is a client port, which "

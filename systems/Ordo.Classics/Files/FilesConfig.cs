@@ -16,10 +16,10 @@ internal sealed record FilesServerConfig(int Number, string Host, int ElectionPo
 internal static class FilesConfig
 {
     private const int MaxServerNumber = 254;
-    private const string LineFormat = "<number> <host> <server_port> <leader_port> <client_port>";
+    private const string LineSyntaxHint = "<number> <host> <server_port> <leader_port> <client_port>";
 
     /// <summary>The configuration that is written if the file is missing.</summary>
-    public const string DefaultContents = """
+    public const string DefaultFileContents = """
         0 localhost 2000 2001 2002
         1 localhost 2100 2101 2102
         2 localhost 2200 2201 2202
@@ -33,7 +33,7 @@ internal static class FilesConfig
         {
             throw new CommandException(
                 $"There is no configuration file {path}. Correct the path, or create the file with one line per "
-                    + $"server: {LineFormat}, for example '0 localhost 2000 2001 2002'."
+                    + $"server: {LineSyntaxHint}, for example '0 localhost 2000 2001 2002'."
             );
         }
 
@@ -42,7 +42,9 @@ internal static class FilesConfig
             .Where(line => !string.IsNullOrWhiteSpace(line.Line))
             .Select(line =>
                 ParseLine(line.Line)
-                ?? throw new CommandException($"{path}, line {line.Number} is '{line.Line}'; expected: {LineFormat}.")
+                ?? throw new CommandException(
+                    $"{path}, line {line.Number} is '{line.Line}'; expected: {LineSyntaxHint}."
+                )
             )
             .ToList();
         return servers.DistinctBy(server => server.Number).Count() == servers.Count && servers.Count > 0

@@ -32,7 +32,7 @@ internal sealed class FilesHost
     )
     {
         _historyFile = historyFile;
-        _loop = new NodeEventLoop<Message>(node, journal, Send, print);
+        _loop = new NodeEventLoop<Message>(node, journal, RouteOutgoingMessage, print);
         _electionTransport = new ElectionTransport(peers, _loop, stop);
         _zabTransport = new ZabTransport(peers, token, _loop, stop);
         _clientHandler = new ClientConnectionHandler(_loop, print, stop);
@@ -53,8 +53,8 @@ internal sealed class FilesHost
         var firstId = Random.Shared.NextInt64(1, long.MaxValue / 2);
         var token = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & (long.MaxValue / 2);
         var options = new FilesNodeOptions(self.Number, numbers, firstId, token);
-        using var journal = OpenJournal(directory, options, out var node);
-        ImportHistory(node, historyPath, print);
+        using var journal = OpenJournalAndRestoreNode(directory, options, out var node);
+        LoadHistoryFileIfImportable(node, historyPath, print);
         using var historyFile = new HistoryFile($"server_{self.Number}.history", print);
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(stop);
         var peers = servers.Where(server => server != self).ToList();
@@ -68,7 +68,11 @@ internal sealed class FilesHost
         {
             await ListenAsync(clientListener, self.ClientPort, host._clientHandler.ServeAsync);
             await ListenAsync(leaderListener, self.LeaderPort, host._zabTransport.ServeConnectionAsync);
-            await ListenAsync(electionListener, self.ElectionPort, host._electionTransport.ServeConnectionAsync);
+            await ListenAsync(
+                electionListener,
+                self.ElectionPort,
+                host._electionTransport.ServeIncomingConnectionAsync
+            );
             print($"CLIENT_LISTENER: LISTENING ON host={self.Host} port={self.ClientPort}");
             host._electionTransport.StartSending();
             await host._loop.RunAsync(stopping.Token);
@@ -89,11 +93,13 @@ internal sealed class FilesHost
     /// Opens the journal and recovers the node. The first record names the server and its cluster, because quorums are
     /// only certain to overlap while the set of servers stays the same.
     /// </summary>
-    private static Journal OpenJournal(string directory, FilesNodeOptions options, out FilesNode node)
+    private static Journal OpenJournalAndRestoreNode(string directory, FilesNodeOptions options, out FilesNode node)
     {
-        var identity = $"files server {options.Self} of the servers {string.Join(", ", options.Servers)}";
-        var advice = $"Move it away, and pass server_{options.Self}.history as the history file to keep the files.";
-        return NodeDirectory.OpenJournal(directory, advice, Restore, out node);
+        var identity =
+            $"files server {options.OwnServerNumber} of the servers {string.Join(", ", options.ServerNumbers)}";
+        var advice =
+            $"Move it away, and pass server_{options.OwnServerNumber}.history as the history file to keep the files.";
+        return NodeDirectory.OpenJournalAndRestoreState(directory, advice, Restore, out node);
 
         FilesNode Restore(Journal journal, IReadOnlyList<byte[]> records)
         {
@@ -119,7 +125,7 @@ internal sealed class FilesHost
     }
 
     /// <summary>Reads the history file only if it is used, so a damaged one cannot prevent a restart.</summary>
-    private static void ImportHistory(FilesNode node, string? path, Action<string> print)
+    private static void LoadHistoryFileIfImportable(FilesNode node, string? path, Action<string> print)
     {
         if (path is null)
         {
@@ -136,15 +142,15 @@ internal sealed class FilesHost
         }
     }
 
-    private void Send(Address to, Message message)
+    private void RouteOutgoingMessage(Address to, Message message)
     {
         switch (message)
         {
             case TransactionsApplied applied:
-                _historyFile.Write(applied);
+                _historyFile.AppendOrReplace(applied);
                 break;
             case ElectionMessage election:
-                _electionTransport.Send((int)to.Number, election);
+                _electionTransport.EnqueueForPeer((int)to.Number, election);
                 break;
             default:
                 _zabTransport.Send((int)to.Number, message);

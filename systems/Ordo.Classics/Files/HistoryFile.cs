@@ -13,7 +13,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
 {
     private const int MaxLineLengthInError = 100;
 
-    /// <summary>Empty servers accept such an epoch at once. See <see cref="NodeContext.EpochJumpLimiter"/>.</summary>
+    /// <summary>Empty servers accept such an epoch at once. See <see cref="FilesNodeContext.EpochJumpLimiter"/>.</summary>
     private const long MaxEpochOrCounter = int.MaxValue;
 
     private StreamWriter? _writer;
@@ -67,7 +67,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
     }
 
     /// <exception cref="CommandException">The file cannot be written.</exception>
-    public void Write(TransactionsApplied applied)
+    public void AppendOrReplace(TransactionsApplied applied)
     {
         try
         {
@@ -94,7 +94,7 @@ internal sealed class HistoryFile(string path, Action<string> print) : IDisposab
         && command.IsWrite
         && long.TryParse(epochText, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
         && long.TryParse(counterText, NumberStyles.None, CultureInfo.InvariantCulture, out var counter)
-            ? new Transaction(new Zxid(epoch, counter), command, Transaction.ReplayOrigin, RequestId: 0)
+            ? new Transaction(new Zxid(epoch, counter), command, Transaction.ReplayedOriginSentinel, RequestId: 0)
             : null;
 
     private void Append(IReadOnlyList<Transaction> transactions)

@@ -47,19 +47,19 @@ internal static class PeerStream
         while (true)
         {
             var read = await input.ReadAsync(timeout.Token);
-            var buffer = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, PeerProtocol.MaxLineBytes));
+            var buffer = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, FilesPeerMessageCodec.MaxLineBytes));
             if (buffer.PositionOf((byte)'\n') is { } end)
             {
                 var line = Encoding.ASCII.GetString(buffer.Slice(0, end));
                 input.AdvanceTo(buffer.GetPosition(1, end));
-                return PeerProtocol.Parse(line);
+                return FilesPeerMessageCodec.Parse(line);
             }
 
-            var isTooLong = buffer.Length == PeerProtocol.MaxLineBytes;
+            var isTooLong = buffer.Length == FilesPeerMessageCodec.MaxLineBytes;
             input.AdvanceTo(buffer.Start, buffer.End);
             if (isTooLong)
             {
-                throw new FormatException($"A line exceeds {PeerProtocol.MaxLineBytes} bytes.");
+                throw new FormatException($"A line exceeds {FilesPeerMessageCodec.MaxLineBytes} bytes.");
             }
 
             if (read.IsCompleted)
@@ -78,7 +78,7 @@ internal static class PeerStream
     {
         while (queue.TryRead(out var message))
         {
-            Encoding.ASCII.GetBytes(PeerProtocol.Format(message), output);
+            Encoding.ASCII.GetBytes(FilesPeerMessageCodec.Format(message), output);
             if (output.UnflushedBytes >= MaxUnflushedBytes)
             {
                 await output.FlushAsync(cancellation);

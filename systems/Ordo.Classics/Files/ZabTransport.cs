@@ -34,7 +34,10 @@ internal sealed class ZabTransport(
             if (message is FollowerInfo)
             {
                 var (outgoing, previous) = ReplaceConnection(peer, isIncoming: false);
-                _ = Task.Run(() => ConnectAsync(_peerConfigs[peer], outgoing, previous), CancellationToken.None);
+                _ = Task.Run(
+                    () => ConnectToLeaderAndExchangeAsync(_peerConfigs[peer], outgoing, previous),
+                    CancellationToken.None
+                );
             }
 
             if (_connections.TryGetValue(peer, out var connection) && !connection.SendQueue.Writer.TryWrite(message))
@@ -61,7 +64,7 @@ internal sealed class ZabTransport(
                 var (connection, previous) = ReplaceConnection(info.SenderRank.ServerNumber, isIncoming: true);
                 await RunConnectionAsync(connection, previous, async cancellation =>
                 {
-                    await loop.PostMessageAsync(connection.Peer, info, cancellation);
+                    await loop.PostMessageAsync(connection.PeerAddress, info, cancellation);
                     await ExchangeMessagesAsync<FollowerMessage>(connection, input, output, cancellation);
                 });
             }
@@ -74,7 +77,7 @@ internal sealed class ZabTransport(
         incoming.Abort(); // A graceful close would wait for a peer that may never read.
     }
 
-    private Task ConnectAsync(FilesServerConfig leader, Connection connection, Task previous) =>
+    private Task ConnectToLeaderAndExchangeAsync(FilesServerConfig leader, Connection connection, Task previous) =>
         RunConnectionAsync(connection, previous, async cancellation =>
         {
             await using var stream = await PeerStream.ConnectAsync(leader.Host, leader.LeaderPort, cancellation);
@@ -96,7 +99,7 @@ internal sealed class ZabTransport(
 
             var connection = new Connection(Address.ForNode(peer));
             _connections[peer] = connection;
-            return (connection, previous?.Completion.Task ?? Task.CompletedTask);
+            return (connection, previous?.ConnectionEndedSignal.Task ?? Task.CompletedTask);
         }
     }
 
@@ -105,7 +108,7 @@ internal sealed class ZabTransport(
         using var cancellation = CancellationTokenSource.CreateLinkedTokenSource(stop);
         await previous;
         var exchangeTask = exchange(cancellation.Token);
-        await Task.WhenAny(exchangeTask, connection.CloseRequested.Task);
+        await Task.WhenAny(exchangeTask, connection.CloseRequestedSignal.Task);
         connection.Close();
         await cancellation.CancelAsync();
         try
@@ -120,11 +123,11 @@ internal sealed class ZabTransport(
         {
             if (connection.ShouldReportDisconnect)
             {
-                var reportTask = loop.PostDisconnectAsync(connection.Peer, stop).AsTask();
+                var reportTask = loop.PostDisconnectAsync(connection.PeerAddress, stop).AsTask();
                 await reportTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // The server may be stopping.
             }
 
-            connection.Completion.SetResult();
+            connection.ConnectionEndedSignal.SetResult();
         }
     }
 
@@ -146,7 +149,7 @@ internal sealed class ZabTransport(
         {
             while (await PeerStream.ReadAsync(input, cancellation) is TIncoming message and not FollowerInfo)
             {
-                await loop.PostMessageAsync(connection.Peer, message, cancellation);
+                await loop.PostMessageAsync(connection.PeerAddress, message, cancellation);
             }
         }
 
@@ -161,14 +164,16 @@ internal sealed class ZabTransport(
 
     private sealed class Connection(Address peer)
     {
-        public Address Peer => peer;
+        public Address PeerAddress => peer;
         public Channel<Message> SendQueue { get; } = Channel.CreateBounded<Message>(MaxQueuedMessages);
 
         /// <summary>Completes when the connection is to be closed.</summary>
-        public TaskCompletionSource CloseRequested { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource CloseRequestedSignal { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>Completes when the connection has posted its last input to the node.</summary>
-        public TaskCompletionSource Completion { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource ConnectionEndedSignal { get; } =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public bool ShouldReportDisconnect { get; set; } = true;
 
@@ -176,7 +181,7 @@ internal sealed class ZabTransport(
         public void Close()
         {
             SendQueue.Writer.TryComplete();
-            CloseRequested.TrySetResult();
+            CloseRequestedSignal.TrySetResult();
         }
     }
 }

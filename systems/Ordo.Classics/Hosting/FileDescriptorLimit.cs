@@ -11,11 +11,11 @@ internal static class FileDescriptorLimit
     /// <exception cref="CommandException">The limit is too low.</exception>
     public static void EnsureSufficient(int connectionCount, int serverCount)
     {
-        if (ConnectionTable.Shared.Capacity < connectionCount)
+        if (InboundConnectionLimiter.Shared.Capacity < connectionCount)
         {
             throw new CommandException(
                 $"The limit of open files is too low for {serverCount} servers. "
-                    + $"Raise it with 'ulimit -n {ConnectionTable.GetRequiredFileDescriptors(connectionCount)}', "
+                    + $"Raise it with 'ulimit -n {InboundConnectionLimiter.GetRequiredFileDescriptors(connectionCount)}', "
                     + "or use fewer servers."
             );
         }

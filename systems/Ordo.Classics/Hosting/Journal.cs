@@ -95,10 +95,10 @@ internal sealed class Journal : IDisposable
 
         var remaining = _batchWriter.WrittenSpan;
         var flags = ChunkFlags.First | (replacesRecords ? ChunkFlags.ReplacesEarlierRecords : ChunkFlags.None);
-        var firstSegment = WriteChunk(ref remaining, flags).SegmentGeneration;
+        var firstSegment = WriteAndFlushChunk(ref remaining, flags).SegmentGeneration;
         while (!remaining.IsEmpty)
         {
-            WriteChunk(ref remaining, flags & ~ChunkFlags.First);
+            WriteAndFlushChunk(ref remaining, flags & ~ChunkFlags.First);
         }
 
         if (replacesRecords)
@@ -139,7 +139,7 @@ internal sealed class Journal : IDisposable
         }
 
         var reader = new ByteReader(batch.WrittenSpan);
-        while (reader is { Remaining: > 0, HasFailed: false })
+        while (reader is { RemainingBytes: > 0, HasFailed: false })
         {
             records.Add(reader.ReadLengthPrefixedBytes().ToArray());
         }
@@ -147,10 +147,10 @@ internal sealed class Journal : IDisposable
         batch = null;
     }
 
-    private WalPosition WriteChunk(ref ReadOnlySpan<byte> remaining, ChunkFlags flags)
+    private WalPosition WriteAndFlushChunk(ref ReadOnlySpan<byte> remaining, ChunkFlags flags)
     {
         var length = Math.Min(remaining.Length, MaxChunkBytes);
-        WriteAheadLog.StartRecord(_chunkWriter);
+        WriteAheadLog.ResetBufferAndReserveHeader(_chunkWriter);
         _chunkWriter.WriteByte((byte)(length == remaining.Length ? flags | ChunkFlags.Last : flags));
         _chunkWriter.WriteBytes(remaining[..length]);
         remaining = remaining[length..];

@@ -18,7 +18,7 @@ internal static class NodeDirectory
     /// </param>
     /// <param name="state">The result of <paramref name="restore"/>.</param>
     /// <exception cref="CommandException">The directory is in use or damaged, or belongs to something else.</exception>
-    public static Journal OpenJournal<TState>(
+    public static Journal OpenJournalAndRestoreState<TState>(
         string directory,
         string upgradeAdvice,
         Func<Journal, IReadOnlyList<byte[]>, TState> restore,

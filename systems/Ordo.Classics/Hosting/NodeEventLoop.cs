@@ -32,14 +32,14 @@ internal sealed class NodeEventLoop<TMessage>(
         new BoundedChannelOptions(MaxQueuedInputs) { SingleReader = true }
     );
     private readonly Effects<TMessage> _effects = new();
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly long _startTimestamp = Stopwatch.GetTimestamp();
 
     /// <summary>There is at most one entry per connection, and the listeners limit the connections.</summary>
-    private readonly ConcurrentDictionary<Address, TaskCompletionSource<TMessage>> _pendingRequests = new();
+    private readonly ConcurrentDictionary<Address, TaskCompletionSource<TMessage>> _responseWaitersByClient = new();
     private long _lastClientRequestNumber;
     private Instant _timerDueAt = Instant.DistantFuture;
 
-    private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startedAt);
+    private Instant Now => default(Instant) + Stopwatch.GetElapsedTime(_startTimestamp);
 
     /// <summary>Posts a message to the node. It waits while the queue is full.</summary>
     public ValueTask PostMessageAsync(Address from, TMessage message, CancellationToken cancellation) =>
@@ -51,7 +51,7 @@ internal sealed class NodeEventLoop<TMessage>(
     {
         var client = Address.ForClient(Interlocked.Increment(ref _lastClientRequestNumber));
         var response = new TaskCompletionSource<TMessage>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _pendingRequests[client] = response;
+        _responseWaitersByClient[client] = response;
         try
         {
             await PostMessageAsync(client, request, cancellation);
@@ -59,7 +59,7 @@ internal sealed class NodeEventLoop<TMessage>(
         }
         finally
         {
-            _pendingRequests.TryRemove(client, out _);
+            _responseWaitersByClient.TryRemove(client, out _);
         }
     }
 
@@ -116,7 +116,7 @@ internal sealed class NodeEventLoop<TMessage>(
             {
                 send(to, message);
             }
-            else if (_pendingRequests.TryRemove(to, out var response))
+            else if (_responseWaitersByClient.TryRemove(to, out var response))
             {
                 response.SetResult(message);
             }

@@ -5,7 +5,10 @@ internal static class TaskGroup
 {
     /// <summary>Runs all loops until one ends. It then cancels the others and rethrows that loop's error.</summary>
     /// <remarks>The loops start in order. If one fails before its first wait, the later ones do not start.</remarks>
-    public static async Task RunAsync(IReadOnlyList<Func<CancellationToken, Task>> loops, CancellationToken stop)
+    public static async Task RunUntilAnyEndsAsync(
+        IReadOnlyList<Func<CancellationToken, Task>> loops,
+        CancellationToken stop
+    )
     {
         using var group = CancellationTokenSource.CreateLinkedTokenSource(stop);
         List<Task> tasks = [];

@@ -13,7 +13,11 @@ internal static class TcpRequestClient
     /// <param name="unreachableMessage">The error message for a server that cannot be reached.</param>
     /// <returns>The response, which is empty if the server accepts the connection and then resets it.</returns>
     /// <exception cref="CommandException">The server cannot be reached.</exception>
-    public static async Task<string> SendAsync(HostAndPort server, string request, string unreachableMessage)
+    public static async Task<string> SendAndReadResponseAsync(
+        HostAndPort server,
+        string request,
+        string unreachableMessage
+    )
     {
         using var connection = new TcpClient();
         try

@@ -7,9 +7,9 @@ using Ordo.CommandLine;
 namespace Ordo.Classics.Primary;
 
 /// <summary>The options that all servers of a cluster share.</summary>
-internal sealed record ServerOptions(
-    PrimaryConfig Config,
-    DataDirectory DataDirectory,
+internal sealed record IdServerOptions(
+    PrimaryBackupConfig Config,
+    IdClusterDataDirectory DataDirectory,
     OrderingProtocol Protocol,
     TimeSpan FailureTimeout
 );
@@ -22,35 +22,41 @@ internal sealed class IdServer
     /// <summary>Request IDs count up from the incarnation, and must stay below the limit of the protocol.</summary>
     private const long MaxIncarnation = CounterJumpFilter.MaxCounterValue / 2;
 
-    private readonly NodeSettings _settings;
-    private readonly PrimaryConfig _config;
-    private readonly ServerLogger _log;
-    private readonly PeerProtocol _peerProtocol;
+    private readonly IdServerNodeSettings _settings;
+    private readonly PrimaryBackupConfig _config;
+    private readonly ServerLogger _logger;
+    private readonly XmlRpcPeerMessageCodec _peerProtocol;
     private readonly Dictionary<int, PeerLink> _peerLinks;
     private readonly NodeEventLoop<Message> _loop;
 
-    private IdServer(int number, ServerOptions options, Journal journal, PersistedServerState? state, ServerLogger log)
+    private IdServer(
+        int number,
+        IdServerOptions options,
+        Journal journal,
+        PersistedServerState? state,
+        ServerLogger log
+    )
     {
         _config = options.Config;
-        _log = log;
+        _logger = log;
         var incarnation = Random.Shared.NextInt64(MaxIncarnation);
-        _settings = new NodeSettings(number, _config.ServerCount, options.FailureTimeout, incarnation);
-        _peerProtocol = new PeerProtocol(options.Protocol, _settings);
-        _peerLinks = _settings.Peers.ToDictionary(
+        _settings = new IdServerNodeSettings(number, _config.ServerCount, options.FailureTimeout, incarnation);
+        _peerProtocol = new XmlRpcPeerMessageCodec(options.Protocol, _settings);
+        _peerLinks = _settings.PeerNumbers.ToDictionary(
             peer => peer,
             peer => new PeerLink(peer, _config.GetPeerUri(peer), _peerProtocol, _settings, log)
         );
         _loop = new NodeEventLoop<Message>(
-            NodeFactory.Create(options.Protocol, _settings, state),
+            IdServerNodeFactory.Create(options.Protocol, _settings, state),
             journal,
-            Send,
+            SendToPeer,
             log.Info
         );
     }
 
     /// <summary>Runs a server until it is canceled.</summary>
     /// <exception cref="CommandException">A port or the data directory cannot be used.</exception>
-    public static async Task RunAsync(int number, ServerOptions options, ServerLogger log, CancellationToken stop)
+    public static async Task RunAsync(int number, IdServerOptions options, ServerLogger log, CancellationToken stop)
     {
         try
         {
@@ -81,7 +87,7 @@ internal sealed class IdServer
             XmlRpc.MaxBodyBytes
         );
         await using var clientPort = await XmlRpcServer.ListenAsync(clientAddress, OnClientCallAsync, stop);
-        _log.Info($"SERVER {number} CAN HANDLE CLIENT REQUESTS ON {_config.Host}:{clientAddress.Port}");
+        _logger.Info($"SERVER {number} CAN HANDLE CLIENT REQUESTS ON {_config.Host}:{clientAddress.Port}");
 
         List<Func<CancellationToken, Task>> loops = [_loop.RunAsync];
         foreach (var link in _peerLinks.Values)
@@ -89,14 +95,14 @@ internal sealed class IdServer
             loops.Add(cancellation => link.RunAsync(_loop, cancellation));
         }
 
-        await TaskGroup.RunAsync(loops, stop);
+        await TaskGroup.RunUntilAnyEndsAsync(loops, stop);
     }
 
     private async Task<object?> OnClientCallAsync(XmlRpcCall call, CancellationToken cancellation)
     {
         if (call.Method != GetIdMethodName)
         {
-            throw XmlRpcFaultException.NotSupported(call.Method);
+            throw XmlRpcFaultException.ForUnsupportedMethod(call.Method);
         }
 
         var response = await _loop.SubmitRequestAsync(new GetIdRequest(), cancellation);
@@ -110,7 +116,7 @@ internal sealed class IdServer
         var (messages, result) = _peerProtocol.Decode(call);
         foreach (var (sender, message) in messages)
         {
-            if (message is LegacyUpdateIdMessage && _peerLinks.GetValueOrDefault(sender) is not { IsLegacy: true })
+            if (message is LegacyUpdateIdMessage && _peerLinks.GetValueOrDefault(sender) is not { IsLegacyPeer: true })
             {
                 throw new XmlRpcFaultException(
                     $"Server {_settings.ServerNumber} accepts update_id only when it knows that "
@@ -124,5 +130,5 @@ internal sealed class IdServer
         return result;
     }
 
-    private void Send(Address to, Message message) => _peerLinks[(int)to.Number].Send(message);
+    private void SendToPeer(Address to, Message message) => _peerLinks[(int)to.Number].Send(message);
 }

@@ -10,18 +10,24 @@ namespace Ordo.Classics.Primary;
 /// The link repeats nothing. It reports a failed call to the node, whose protocol recovers from lost messages. For a
 /// legacy server, it translates updates to the published <c>update_id</c>.
 /// </remarks>
-internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, NodeSettings settings, ServerLogger log)
+internal sealed class PeerLink(
+    int peer,
+    Uri address,
+    XmlRpcPeerMessageCodec protocol,
+    IdServerNodeSettings settings,
+    ServerLogger log
+)
 {
     private const int MaxQueuedMessages = 16_384;
     private const int MaxMessagesPerCall = 64;
 
     /// <summary>A legacy primary may serve one call at a time, and the original one takes a second for each.</summary>
-    private static readonly TimeSpan LegacyPrimaryTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LegacyPrimaryCallTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<Message> _sendQueue = Channel.CreateBounded<Message>(MaxQueuedMessages);
     private PeerKind _peerKind;
-    private long _lastLegacyUpdateId;
-    private string? _lastRejectionMessage;
+    private long _lastIdSentToLegacyPeer;
+    private string? _lastLoggedPeerFault;
 
     private enum PeerKind
     {
@@ -30,7 +36,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
         Legacy,
     }
 
-    public bool IsLegacy => _peerKind == PeerKind.Legacy;
+    public bool IsLegacyPeer => _peerKind == PeerKind.Legacy;
 
     /// <summary>Queues a message. If the queue is full, the message is lost.</summary>
     public void Send(Message message) => _sendQueue.Writer.TryWrite(message);
@@ -51,15 +57,15 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
             }
             catch (Exception error) when (error is IOException or XmlRpcFaultException)
             {
-                if (error is XmlRpcFaultException && error.Message != _lastRejectionMessage)
+                if (error is XmlRpcFaultException && error.Message != _lastLoggedPeerFault)
                 {
-                    _lastRejectionMessage = error.Message;
+                    _lastLoggedPeerFault = error.Message;
                     log.Error($"Server {peer} rejected a call of server {settings.ServerNumber}: {error.Message}");
                 }
 
                 // Another kind of server may come back on that port, but a legacy primary is not probed again.
                 _peerKind = _peerKind == PeerKind.Legacy ? PeerKind.Legacy : PeerKind.Unknown;
-                _lastLegacyUpdateId = 0;
+                _lastIdSentToLegacyPeer = 0;
                 DequeueBatch(MaxQueuedMessages);
                 await loop.PostDisconnectAsync(Address.ForNode(peer), stop);
             }
@@ -86,32 +92,36 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     {
         if (batch is [LegacyInsertIntoQueueMessage, ..])
         {
-            await client.CallAsync(protocol.CreateLegacyInsertIntoQueueCall(), LegacyPrimaryTimeout, stop);
+            await client.CallAsync(protocol.CreateLegacyInsertIntoQueueCall(), LegacyPrimaryCallTimeout, stop);
             return;
         }
 
         // Heartbeats are also sent to a legacy server. Its faults show that it is still a running legacy server.
-        if (!IsLegacy || batch is not [UpdateIdMessage { RequestIds.Count: > 0 }])
+        if (!IsLegacyPeer || batch is not [UpdateIdMessage { RequestIds.Count: > 0 }])
         {
-            _peerKind = await CallOrdoServerAsync(client, batch, stop);
+            _peerKind = await SendAndDetectPeerKindAsync(client, batch, stop);
         }
 
-        if (IsLegacy)
+        if (IsLegacyPeer)
         {
             await loop.PostMessageAsync(Address.ForNode(peer), new LegacyServerDetected(), stop);
-            if (batch is [UpdateIdMessage update] && (update.IsCommitted || update.RequestingServer != peer))
+            if (batch is [UpdateIdMessage update] && (update.IsCommitted || update.RequestingServerNumber != peer))
             {
                 await UpdateLegacyServerAsync(client, update, stop);
                 await loop.PostMessageAsync(
                     Address.ForNode(peer),
-                    new UpdateAck(update.View, update.Id, update.Id),
+                    new UpdateAck(update.View, update.LastAssignedId, update.LastAssignedId),
                     stop
                 );
             }
         }
     }
 
-    private async Task<PeerKind> CallOrdoServerAsync(XmlRpcClient client, List<Message> batch, CancellationToken stop)
+    private async Task<PeerKind> SendAndDetectPeerKindAsync(
+        XmlRpcClient client,
+        List<Message> batch,
+        CancellationToken stop
+    )
     {
         try
         {
@@ -119,7 +129,7 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
             await client.CallAsync(protocol.Encode(batch), settings.FailureTimeout, stop);
             return PeerKind.Ordo;
         }
-        catch (XmlRpcFaultException fault) when (fault.Code != PeerProtocol.RejectedFaultCode)
+        catch (XmlRpcFaultException fault) when (fault.Code != XmlRpcPeerMessageCodec.RejectedFaultCode)
         {
             return PeerKind.Legacy;
         }
@@ -129,17 +139,17 @@ internal sealed class PeerLink(int peer, Uri address, PeerProtocol protocol, Nod
     private async Task UpdateLegacyServerAsync(XmlRpcClient client, UpdateIdMessage update, CancellationToken stop)
     {
         for (
-            var id = Math.Max(Math.Min(update.FirstIssuedId, update.Id), _lastLegacyUpdateId + 1);
-            id <= update.Id;
+            var id = Math.Max(Math.Min(update.FirstIssuedId, update.LastAssignedId), _lastIdSentToLegacyPeer + 1);
+            id <= update.LastAssignedId;
             id++
         )
         {
             await client.CallAsync(
-                PeerProtocol.CreateLegacyUpdateIdCall(id, update.RequestingServer),
+                XmlRpcPeerMessageCodec.CreateLegacyUpdateIdCall(id, update.RequestingServerNumber),
                 settings.FailureTimeout,
                 stop
             );
-            _lastLegacyUpdateId = id;
+            _lastIdSentToLegacyPeer = id;
         }
     }
 }

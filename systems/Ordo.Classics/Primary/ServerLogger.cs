@@ -27,13 +27,13 @@ internal sealed class ServerLogger : IAsyncDisposable
     public void Error(string line) => Print("ERROR", line);
 
     /// <summary>Writes a line that is already formatted, such as one from a server's process.</summary>
-    public void WriteLine(string line)
+    public void WritePreformattedLine(string line)
     {
         lock (_printers) // The console and the file show the same order.
         {
             foreach (var printer in _printers)
             {
-                printer.Print(line);
+                printer.EnqueueLine(line);
             }
         }
     }
@@ -49,7 +49,7 @@ internal sealed class ServerLogger : IAsyncDisposable
     }
 
     private void Print(string level, string line) =>
-        WriteLine(
+        WritePreformattedLine(
             string.Create(CultureInfo.InvariantCulture, $"[{DateTime.Now:yyyy-MM-dd HH:mm:ss}] [{level}] {line}")
         );
 }

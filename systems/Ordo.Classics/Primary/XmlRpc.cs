@@ -18,7 +18,7 @@ internal sealed class XmlRpcFaultException(string message, long code = XmlRpcFau
 
     public long Code { get; } = code;
 
-    public static XmlRpcFaultException NotSupported(string method) =>
+    public static XmlRpcFaultException ForUnsupportedMethod(string method) =>
         new($"<class 'Exception'>:method \"{method}\" is not supported");
 }
 
@@ -32,20 +32,20 @@ internal static class XmlRpc
     public const string ContentType = "text/xml";
     public const int MaxBodyBytes = 1024 * 1024;
 
-    private const int MaxDepth = 32;
+    private const int MaxXmlNestingDepth = 32;
 
     public static byte[] WriteCall(XmlRpcCall call) =>
         SerializeDocument(
-            new XElement("methodCall", new XElement("methodName", call.Method), WriteParameters(call.Parameters))
+            new XElement("methodCall", new XElement("methodName", call.Method), CreateParamsElement(call.Parameters))
         );
 
     public static byte[] WriteResponse(object? result) =>
-        SerializeDocument(new XElement("methodResponse", WriteParameters([result])));
+        SerializeDocument(new XElement("methodResponse", CreateParamsElement([result])));
 
     public static byte[] WriteFault(XmlRpcFaultException fault)
     {
         var members = new Dictionary<string, object?> { ["faultCode"] = fault.Code, ["faultString"] = fault.Message };
-        return SerializeDocument(new XElement("methodResponse", new XElement("fault", WriteValue(members))));
+        return SerializeDocument(new XElement("methodResponse", new XElement("fault", CreateValueElement(members))));
     }
 
     /// <exception cref="XmlException">The body is not an XML-RPC call.</exception>
@@ -79,10 +79,10 @@ internal static class XmlRpc
         return Encoding.UTF8.GetBytes($"<?xml version='1.0'?>{text}");
     }
 
-    private static XElement WriteParameters(IEnumerable<object?> parameters) =>
-        new("params", parameters.Select(parameter => new XElement("param", WriteValue(parameter))));
+    private static XElement CreateParamsElement(IEnumerable<object?> parameters) =>
+        new("params", parameters.Select(parameter => new XElement("param", CreateValueElement(parameter))));
 
-    private static XElement WriteValue(object? value) =>
+    private static XElement CreateValueElement(object? value) =>
         new(
             "value",
             value switch
@@ -91,17 +91,20 @@ internal static class XmlRpc
                 int or long and >= int.MinValue and <= int.MaxValue => new XElement("int", value),
                 long => new XElement("i8", value),
                 string => new XElement("string", value),
-                Dictionary<string, object?> members => new XElement("struct", members.Select(WriteStructMember)),
+                Dictionary<string, object?> members => new XElement(
+                    "struct",
+                    members.Select(CreateStructMemberElement)
+                ),
                 IEnumerable items => new XElement(
                     "array",
-                    new XElement("data", items.Cast<object?>().Select(WriteValue))
+                    new XElement("data", items.Cast<object?>().Select(CreateValueElement))
                 ),
                 _ => throw new ArgumentException($"XML-RPC has no type for {value.GetType()}.", nameof(value)),
             }
         );
 
-    private static XElement WriteStructMember(KeyValuePair<string, object?> member) =>
-        new("member", new XElement("name", member.Key), WriteValue(member.Value));
+    private static XElement CreateStructMemberElement(KeyValuePair<string, object?> member) =>
+        new("member", new XElement("name", member.Key), CreateValueElement(member.Value));
 
     private static XElement ParseDocument(byte[] body, string rootName)
     {
@@ -110,9 +113,9 @@ internal static class XmlRpc
         {
             while (scanner.Read())
             {
-                if (scanner.Depth > MaxDepth)
+                if (scanner.Depth > MaxXmlNestingDepth)
                 {
-                    throw new XmlException($"Elements are nested more than {MaxDepth} deep.");
+                    throw new XmlException($"Elements are nested more than {MaxXmlNestingDepth} deep.");
                 }
             }
         }

@@ -24,7 +24,7 @@ internal static class XmlRpcServer
         var host = new KestrelHost();
         host.ConfigureLimits(limits => limits.MaxRequestBodySize = maxBodyBytes);
         host.ListenHttp(address);
-        host.MapRoutes(app => app.Run(context => HandleRequestAsync(context, handler, host.Stopping)));
+        host.MapRoutes(app => app.Run(context => HandleRequestAsync(context, handler, host.StoppingToken)));
         await host.StartAsync(cancellation);
         return host;
     }

@@ -38,16 +38,16 @@ internal static class RaftCliCommand
             config,
             CreateClientCommand(),
         };
-        command.SetServerAction(
+        command.SetRunUntilShutdownAction(
             async (parseResult, stop) =>
             {
                 var path = parseResult.GetRequiredValue(config);
                 await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
                 if (parseResult.GetValue(id) is not { } number)
                 {
-                    await ServerProcessGroup.RunAllAsync(
+                    await ServerProcessGroup.EnsureConfigAndRunServersAsync(
                         path,
-                        RaftConfig.DefaultContents,
+                        RaftClusterConfig.DefaultFileContents,
                         GetServerArguments,
                         printer,
                         stop
@@ -56,14 +56,14 @@ internal static class RaftCliCommand
                 }
 
                 var servers = File.Exists(path)
-                    ? RaftConfig.Read(path)
+                    ? RaftClusterConfig.Read(path)
                     : throw new CommandException(
                         $"there is no {path}: 'ordo {SystemCommand.Name} raft' writes one for three servers on this machine."
                     );
                 var self = servers.FindMemberId(number);
                 await using var server = self.IsNone
                     ? throw new CommandException($"{path} has no server {number}.")
-                    : new RaftLabServer(servers, self, printer.Print);
+                    : new RaftLabServer(servers, self, printer.EnqueueLine);
                 await server.RunAsync(stop);
             }
         );
@@ -71,7 +71,7 @@ internal static class RaftCliCommand
 
         static IEnumerable<(int Number, IReadOnlyList<string> Arguments)> GetServerArguments(string path)
         {
-            var servers = RaftConfig.Read(path);
+            var servers = RaftClusterConfig.Read(path);
             return servers
                 .MemberIds.Select(member => servers[member].Id)
                 .Select(id => (id, (IReadOnlyList<string>)[SystemCommand.Name, "raft", $"{id}", "--config", path]));
@@ -89,8 +89,11 @@ internal static class RaftCliCommand
             async (parseResult, _) =>
             {
                 using var stop = new ShutdownSignals();
-                using var client = new RaftClient(StandardInput.Reader, parseResult.InvocationConfiguration.Output);
-                await client.RunAsync(stop.Token);
+                using var client = new InteractiveRaftClient(
+                    StandardInput.Reader,
+                    parseResult.InvocationConfiguration.Output
+                );
+                await client.RunAsync(stop.ShutdownToken);
                 return 0;
             }
         );

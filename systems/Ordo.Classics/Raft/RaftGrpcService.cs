@@ -15,7 +15,7 @@ internal sealed class RaftGrpcService(RaftLabServer server) : RaftService.RaftSe
     ) => Task.FromResult(server.RunStep((node, now) => node.HandleAppendEntries(request, now)));
 
     public override Task<GetLeaderResponse> GetLeader(GetLeaderRequest request, ServerCallContext context) =>
-        Task.FromResult(ToResponse(server.GetLeader()));
+        Task.FromResult(ToGetLeaderResponse(server.GetAndPrintLeaderOrVotedFor()));
 
     public override Task<SuspendResponse> Suspend(SuspendRequest request, ServerCallContext context)
     {
@@ -29,12 +29,12 @@ internal sealed class RaftGrpcService(RaftLabServer server) : RaftService.RaftSe
     public override Task<GetValResponse> GetVal(GetValRequest request, ServerCallContext context) =>
         Task.FromResult(server.GetValue(request));
 
-    public static GetLeaderResponse ToResponse(RaftServerConfig? leader) =>
+    public static GetLeaderResponse ToGetLeaderResponse(RaftServerConfig? leader) =>
         new() { LeaderId = leader?.Id ?? -1, Address = leader?.Address.ToString() ?? "" };
 }
 
 /// <summary>The same for the clients of DamirNabiull.</summary>
-internal sealed class ClientGrpcService(RaftLabServer server) : ClientService.ClientServiceBase
+internal sealed class RaftClientGrpcService(RaftLabServer server) : ClientService.ClientServiceBase
 {
     public override Task<ConnectResponse> Connect(EmptyMessage request, ServerCallContext context) =>
         Task.FromResult(
@@ -42,7 +42,7 @@ internal sealed class ClientGrpcService(RaftLabServer server) : ClientService.Cl
         );
 
     public override Task<GetLeaderResponse> GetLeader(EmptyMessage request, ServerCallContext context) =>
-        Task.FromResult(RaftGrpcService.ToResponse(server.GetLeader()));
+        Task.FromResult(RaftGrpcService.ToGetLeaderResponse(server.GetAndPrintLeaderOrVotedFor()));
 
     public override Task<EmptyMessage> Suspend(SuspendSecondsRequest request, ServerCallContext context)
     {
@@ -62,7 +62,7 @@ internal sealed class SnakeCaseClientGrpcService(RaftLabServer server) : Wire.Ra
 {
     public override Task<GetLeaderReply> get_leader(EmptyMessage request, ServerCallContext context) =>
         Task.FromResult(
-            server.GetLeader() is { } leader
+            server.GetAndPrintLeaderOrVotedFor() is { } leader
                 ? new GetLeaderReply
                 {
                     Leader = new GetLeaderPosAnswer { LeaderId = (uint)leader.Id, LeaderAddress = $"{leader.Address}" },

@@ -24,27 +24,27 @@ internal sealed class RaftLabNode
     private static readonly TimeSpan ElectionTimeoutMin = TimeSpan.FromMilliseconds(150);
     private static readonly TimeSpan ElectionTimeoutMax = TimeSpan.FromMilliseconds(300);
 
-    private readonly RaftConfig _config;
-    private readonly MemberId _self;
+    private readonly RaftClusterConfig _config;
+    private readonly MemberId _ownMemberId;
     private readonly RaftMachine _raft;
     private readonly SeededRandom _random;
     private readonly StateChangePrinter _statePrinter;
     private readonly Action<string> _warn;
     private readonly Dictionary<string, string> _keyValueStore = [];
     private readonly Dictionary<LogIndex, (Term Term, TaskCompletionSource<bool> Completion)> _pendingWrites = [];
-    private List<PeerCall> _outgoingCalls = [];
+    private List<OutgoingPeerCall> _outgoingCalls = [];
     private MemberId _votedFor;
     private bool _hasWarnedOfLogConflict;
 
     // In the paper, a candidate whose timer expires starts the next election at once. In the lab, it first becomes a
     // follower for one more timeout. RaftMachine stays a candidate meanwhile, but gets neither ticks nor late votes.
-    private Term? _lostElectionTerm;
+    private Term? _timedOutCandidacyTerm;
     private Instant _nextElectionNotBefore = Instant.DistantPast;
 
     /// <param name="print">Receives the lab's console lines.</param>
     /// <param name="warn">Receives warnings, which are not among those lines.</param>
     public RaftLabNode(
-        RaftConfig config,
+        RaftClusterConfig config,
         MemberId self,
         Action<string> print,
         Action<string> warn,
@@ -53,7 +53,7 @@ internal sealed class RaftLabNode
     )
     {
         _config = config;
-        _self = self;
+        _ownMemberId = self;
         _statePrinter = new StateChangePrinter(print);
         _warn = warn;
         _random = new SeededRandom(seed);
@@ -68,22 +68,22 @@ internal sealed class RaftLabNode
     /// <summary>
     /// Who leads as far as known here, maybe this server; <see cref="MemberId.None"/> while nobody does.
     /// </summary>
-    public MemberId Leader => _raft.Leader;
+    public MemberId LeaderId => _raft.Leader;
 
     /// <summary>
     /// The leader, or while one is elected whom this server voted for; null when that is nobody else.
     /// </summary>
     public RaftServerConfig? LeaderOrVotedForServer =>
-        !Leader.IsNone ? _config[Leader]
-        : !_votedFor.IsNone && _votedFor != _self ? _config[_votedFor]
+        !LeaderId.IsNone ? _config[LeaderId]
+        : !_votedFor.IsNone && _votedFor != _ownMemberId ? _config[_votedFor]
         : null;
 
     /// <summary>What is committed and applied here.</summary>
     public IReadOnlyDictionary<string, string> KeyValueStore => _keyValueStore;
 
-    private bool HasLostElection => _raft.Role == RaftRole.Candidate && _raft.Term == _lostElectionTerm;
+    private bool HasCandidacyTimedOut => _raft.Role == RaftRole.Candidate && _raft.Term == _timedOutCandidacyTerm;
 
-    private RaftRole Role => HasLostElection ? RaftRole.Follower : _raft.Role;
+    private RaftRole Role => HasCandidacyTimedOut ? RaftRole.Follower : _raft.Role;
 
     public void Tick(Instant now)
     {
@@ -94,7 +94,7 @@ internal sealed class RaftLabNode
 
         if (Role == RaftRole.Candidate)
         {
-            _lostElectionTerm = _raft.Term;
+            _timedOutCandidacyTerm = _raft.Term;
             _nextElectionNotBefore = now + _random.NextInRange(ElectionTimeoutMin, ElectionTimeoutMax);
         }
         else
@@ -123,7 +123,7 @@ internal sealed class RaftLabNode
     /// <summary>Passes a message to the state machine, and returns its response if there is one.</summary>
     public RaftMessage? Receive(MemberId from, RaftMessage message, Instant now)
     {
-        if (HasLostElection && message is VoteReply && message.Term == _raft.Term)
+        if (HasCandidacyTimedOut && message is VoteReply && message.Term == _raft.Term)
         {
             return null;
         }
@@ -137,7 +137,7 @@ internal sealed class RaftLabNode
     /// </summary>
     public Task<bool> SetValueAsync(string key, string value)
     {
-        if (!_raft.TryPropose(_self, RaftMessageMapper.EncodeSetCommand(key, value)))
+        if (!_raft.TryPropose(_ownMemberId, RaftMessageMapper.EncodeSetCommand(key, value)))
         {
             return Task.FromResult(false);
         }
@@ -149,7 +149,7 @@ internal sealed class RaftLabNode
     }
 
     /// <summary>The calls to be made since the last time.</summary>
-    public IReadOnlyList<PeerCall> DrainOutgoingCalls()
+    public IReadOnlyList<OutgoingPeerCall> DrainOutgoingCalls()
     {
         var calls = _outgoingCalls;
         _outgoingCalls = [];
@@ -159,7 +159,7 @@ internal sealed class RaftLabNode
     private bool TryAppendEntries(AppendEntriesRequest request, Instant now)
     {
         var leader = _config.FindMemberId(request.LeaderId);
-        if (!IsValidSenderAndTerm(leader, request.LeaderTerm) || IsSecondLeader(leader, request.LeaderTerm))
+        if (!IsValidSenderAndTerm(leader, request.LeaderTerm) || IsSecondLeaderInTerm(leader, request.LeaderTerm))
         {
             return false;
         }
@@ -186,7 +186,8 @@ internal sealed class RaftLabNode
         !sender.IsNone && term >= Math.Max(Term, 1) && term - Term <= MaxTermIncrease;
 
     /// <summary>A term can have a second leader only if a server restarted and then voted again in that term.</summary>
-    private bool IsSecondLeader(MemberId sender, int term) => term == Term && !Leader.IsNone && Leader != sender;
+    private bool IsSecondLeaderInTerm(MemberId sender, int term) =>
+        term == Term && !LeaderId.IsNone && LeaderId != sender;
 
     /// <summary>
     /// Checks whether the leader has another entry in the place of one that is committed here. This happens when it was
@@ -216,7 +217,7 @@ internal sealed class RaftLabNode
     /// The lab has no pre-vote and no conflict hints, and its leader keeps its role without a quorum. It has no no-op
     /// entries either, and its vote rule rejects some logs that Raft accepts, so a no-op is appended only when needed.
     /// </summary>
-    private static RaftOptions CreateRaftOptions(RaftConfig config, MemberId self) =>
+    private static RaftOptions CreateRaftOptions(RaftClusterConfig config, MemberId self) =>
         new()
         {
             Self = self,
@@ -224,12 +225,12 @@ internal sealed class RaftLabNode
             ElectionTimeoutMin = ElectionTimeoutMin,
             ElectionTimeoutMax = ElectionTimeoutMax,
             HeartbeatInterval = TimeSpan.FromMilliseconds(50),
-            FastElectionStagger = TimeSpan.Zero,
+            LeaderDisconnectElectionStagger = TimeSpan.Zero,
             PreVote = false,
             CheckQuorum = false,
             UseConflictHints = false,
             AllowFollowerLogLoss = true,
-            SkipNoOpWhenCommitted = true,
+            SkipNoOpWhenLogIsFullyCommitted = true,
             MaxInflightAppends = 1,
         };
 
@@ -240,7 +241,7 @@ internal sealed class RaftLabNode
         PersistBatch? batch;
         do
         {
-            var effects = _raft.CollectEffects(diskIdle: true);
+            var effects = _raft.EndStepAndCollectEffects(diskIdle: true);
             foreach (var (to, message) in effects.MessagesToSend)
             {
                 if (message is VoteReply or AppendAccepted or AppendRejected)
@@ -248,7 +249,7 @@ internal sealed class RaftLabNode
                     response = (RaftMessage)message;
                 }
                 else if (
-                    RaftMessageMapper.ToPeerCall(to, message, _config[_self].Id, index =>
+                    RaftMessageMapper.ToPeerCall(to, message, _config[_ownMemberId].Id, index =>
                         _raft.TermAt(index) ?? default
                     ) is
                     { } call

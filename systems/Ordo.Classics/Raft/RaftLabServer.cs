@@ -15,25 +15,27 @@ namespace Ordo.Classics.Raft;
 internal sealed class RaftLabServer : IAsyncDisposable
 {
     /// <summary>Some elections: a later answer is of no use.</summary>
-    private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PeerCallTimeout = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan WriteCommitTimeout = TimeSpan.FromSeconds(5);
 
     private const int MaxMessageBytes = 4 * 1024 * 1024;
 
     /// <summary>The longest key with its value: in UTF-8 it fits a message.</summary>
-    private const int MaxKeyValueLength = 1024 * 1024;
+    private const int MaxKeyPlusValueLength = 1024 * 1024;
 
     private const float MaxSuspendSeconds = 24 * 60 * 60;
 
-    private readonly RaftConfig _config;
+    private readonly RaftClusterConfig _config;
     private readonly MemberId _selfId;
     private readonly Action<string> _print;
-    private readonly KestrelHost _host = new();
+    private readonly KestrelHost _kestrelHost = new();
     private readonly List<GrpcChannel> _peerChannels;
-    private readonly TaskCompletionSource _stoppedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _stopOrFailureSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
     private readonly Lock _lock = new();
-    private readonly Timer _timer;
+    private readonly Timer _tickTimer;
     private readonly long _startTimestamp = Stopwatch.GetTimestamp();
 
     // The machine's clock stands still while the server is suspended: it is behind the real one by all these times.
@@ -41,26 +43,26 @@ internal sealed class RaftLabServer : IAsyncDisposable
     private TimeSpan _suspendedUntil;
     private RaftLabNode? _node; // While the port listens.
 
-    public RaftLabServer(RaftConfig config, MemberId self, Action<string> print)
+    public RaftLabServer(RaftClusterConfig config, MemberId self, Action<string> print)
     {
         (_config, _selfId, _print) = (config, self, print);
-        _timer = new Timer(_ => OnTimer());
+        _tickTimer = new Timer(_ => OnTimer());
         _peerChannels =
         [
             .. config.MemberIds.Select(member => GrpcChannelFactory.Create(config[member].Address.ToUri())),
         ];
         var address = config[self].Address;
-        _host.ListenGrpc(KestrelHost.ResolveEndPoint(address), $"{address}");
-        _host.AddGrpcService(new RaftGrpcService(this), MaxMessageBytes);
-        _host.AddGrpcService(new ClientGrpcService(this), MaxMessageBytes);
-        _host.AddGrpcService(new SnakeCaseClientGrpcService(this), MaxMessageBytes);
+        _kestrelHost.ListenGrpc(KestrelHost.ResolveEndPoint(address), $"{address}");
+        _kestrelHost.AddGrpcService(new RaftGrpcService(this), MaxMessageBytes);
+        _kestrelHost.AddGrpcService(new RaftClientGrpcService(this), MaxMessageBytes);
+        _kestrelHost.AddGrpcService(new SnakeCaseClientGrpcService(this), MaxMessageBytes);
     }
 
     public RaftServerConfig SelfConfig => _config[_selfId];
 
-    private TimeSpan Elapsed => Stopwatch.GetElapsedTime(_startTimestamp);
+    private TimeSpan ElapsedSinceStart => Stopwatch.GetElapsedTime(_startTimestamp);
 
-    private Instant Now => default(Instant) + (Elapsed - _totalSuspendedTime);
+    private Instant NowExcludingSuspensions => default(Instant) + (ElapsedSinceStart - _totalSuspendedTime);
 
     /// <summary>Serves until told to stop.</summary>
     /// <exception cref="CommandException">
@@ -68,11 +70,11 @@ internal sealed class RaftLabServer : IAsyncDisposable
     /// </exception>
     public async Task RunAsync(CancellationToken stop)
     {
-        await _host.StartAsync(stop);
+        await _kestrelHost.StartAsync(stop);
 
         // The first call of a process takes as long as some elections: it is one to itself, refused while there is no
         // machine.
-        await CallPeerAsync(
+        await CallPeerAndHandleResponseAsync(
             RaftMessageMapper.ToPeerCall(
                 _selfId,
                 new VoteRequest(default, default, default, IsLeadershipTransfer: false),
@@ -89,13 +91,13 @@ internal sealed class RaftLabServer : IAsyncDisposable
                 _print,
                 StandardError.WriteLine,
                 (ulong)Random.Shared.NextInt64(),
-                Now
+                NowExcludingSuspensions
             );
             SetTimer();
         }
 
-        using var stopping = stop.Register(() => _stoppedSignal.TrySetResult());
-        await _stoppedSignal.Task;
+        using var stopping = stop.Register(() => _stopOrFailureSignal.TrySetResult());
+        await _stopOrFailureSignal.Task;
     }
 
     /// <summary>Has a turn of the machine, and makes the calls that come of it.</summary>
@@ -103,10 +105,10 @@ internal sealed class RaftLabServer : IAsyncDisposable
     public T RunStep<T>(Func<RaftLabNode, Instant, T> step)
     {
         T result;
-        IReadOnlyList<PeerCall> calls;
+        IReadOnlyList<OutgoingPeerCall> calls;
         lock (_lock)
         {
-            if (_node is null || Elapsed < _suspendedUntil)
+            if (_node is null || ElapsedSinceStart < _suspendedUntil)
             {
                 SetTimer(); // It may have rung a little early.
                 throw new RpcException(
@@ -116,12 +118,12 @@ internal sealed class RaftLabServer : IAsyncDisposable
 
             try
             {
-                result = step(_node, Now);
+                result = step(_node, NowExcludingSuspensions);
             }
             catch (RaftInvariantException failure)
             {
                 _node = null;
-                _stoppedSignal.TrySetException(
+                _stopOrFailureSignal.TrySetException(
                     new CommandException($"A Raft invariant is broken: {failure.Message} Restart all servers.")
                 );
                 throw new RpcException(new Status(StatusCode.Unavailable, "The server ends."));
@@ -133,14 +135,14 @@ internal sealed class RaftLabServer : IAsyncDisposable
 
         foreach (var call in calls)
         {
-            _ = CallPeerAsync(call);
+            _ = CallPeerAndHandleResponseAsync(call);
         }
 
         return result;
     }
 
     /// <summary>Tells who leads, on the console too.</summary>
-    public RaftServerConfig? GetLeader() =>
+    public RaftServerConfig? GetAndPrintLeaderOrVotedFor() =>
         RunStep(
             (node, _) =>
             {
@@ -165,7 +167,7 @@ internal sealed class RaftLabServer : IAsyncDisposable
                 _print($"Command from client: suspend {seconds}");
                 _print($"Sleeping for {seconds} seconds");
                 var period = TimeSpan.FromSeconds(seconds);
-                (_totalSuspendedTime, _suspendedUntil) = (_totalSuspendedTime + period, Elapsed + period);
+                (_totalSuspendedTime, _suspendedUntil) = (_totalSuspendedTime + period, ElapsedSinceStart + period);
                 return seconds;
             }
         );
@@ -180,21 +182,23 @@ internal sealed class RaftLabServer : IAsyncDisposable
             throw new RpcException(new Status(StatusCode.InvalidArgument, "The key must not be empty."));
         }
 
-        if (request.Key.Length + request.Value.Length > MaxKeyValueLength)
+        if (request.Key.Length + request.Value.Length > MaxKeyPlusValueLength)
         {
             throw new RpcException(
                 new Status(
                     StatusCode.InvalidArgument,
-                    $"A key has at most {MaxKeyValueLength} characters with its value."
+                    $"A key has at most {MaxKeyPlusValueLength} characters with its value."
                 )
             );
         }
 
-        var (leader, commitTask) = RunStep((node, _) => (node.Leader, node.SetValueAsync(request.Key, request.Value)));
+        var (leader, commitTask) = RunStep(
+            (node, _) => (node.LeaderId, node.SetValueAsync(request.Key, request.Value))
+        );
         try
         {
             return leader.IsNone || leader == _selfId
-                ? new SetValResponse { Success = await commitTask.WaitAsync(WriteTimeout) }
+                ? new SetValResponse { Success = await commitTask.WaitAsync(WriteCommitTimeout) }
                 : await ForwardToLeaderAsync(leader, request);
         }
         catch (Exception failure) when (failure is TimeoutException or RpcException)
@@ -219,8 +223,8 @@ internal sealed class RaftLabServer : IAsyncDisposable
             _node = null; // From here on nothing is told, asked or answered.
         }
 
-        await _timer.DisposeAsync();
-        await _host.DisposeAsync();
+        await _tickTimer.DisposeAsync();
+        await _kestrelHost.DisposeAsync();
         _peerChannels.ForEach(channel => channel.Dispose());
     }
 
@@ -230,15 +234,17 @@ internal sealed class RaftLabServer : IAsyncDisposable
     private async Task<SetValResponse> ForwardToLeaderAsync(MemberId leader, SetValRequest request)
     {
         var client = new ClientService.ClientServiceClient(_peerChannels[leader.Value - 1]);
-        return await client.SetValAsync(request, deadline: DateTime.UtcNow + WriteTimeout);
+        return await client.SetValAsync(request, deadline: DateTime.UtcNow + WriteCommitTimeout);
     }
 
     private void SetTimer()
     {
         if (_node is not null)
         {
-            _timer.Change(
-                TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((_node.NextTickAt - Now).TotalMilliseconds))),
+            _tickTimer.Change(
+                TimeSpan.FromMilliseconds(
+                    Math.Max(0, Math.Ceiling((_node.NextTickAt - NowExcludingSuspensions).TotalMilliseconds))
+                ),
                 Timeout.InfiniteTimeSpan
             );
         }
@@ -262,14 +268,14 @@ internal sealed class RaftLabServer : IAsyncDisposable
         }
     }
 
-    private async Task CallPeerAsync(PeerCall call)
+    private async Task CallPeerAndHandleResponseAsync(OutgoingPeerCall call)
     {
         try
         {
-            var (client, deadline) = (CreatePeerClient(call.To), DateTime.UtcNow + PeerTimeout);
+            var (client, deadline) = (CreatePeerClient(call.To), DateTime.UtcNow + PeerCallTimeout);
             var response = call.GrpcRequest is RequestVoteRequest vote
-                ? call.ToRaftMessage(await client.RequestVoteAsync(vote, deadline: deadline))
-                : call.ToRaftMessage(
+                ? call.ConvertResponseToRaftMessage(await client.RequestVoteAsync(vote, deadline: deadline))
+                : call.ConvertResponseToRaftMessage(
                     await client.AppendEntriesAsync((AppendEntriesRequest)call.GrpcRequest, deadline: deadline)
                 );
             RunStep((node, now) => node.Receive(call.To, response, now));

@@ -78,7 +78,12 @@ internal static class RaftMessageMapper
     /// <summary>The call for a message; null for one that the next heartbeat makes good.</summary>
     /// <param name="self">The sender's id in the configuration.</param>
     /// <param name="termAt">The term of an entry that the sender has.</param>
-    public static PeerCall? ToPeerCall(MemberId to, ConsensusMessage message, int self, Func<LogIndex, Term> termAt) =>
+    public static OutgoingPeerCall? ToPeerCall(
+        MemberId to,
+        ConsensusMessage message,
+        int self,
+        Func<LogIndex, Term> termAt
+    ) =>
         message switch
         {
             VoteRequest vote => new(

@@ -33,18 +33,18 @@ internal sealed class DeliveryServerHost
     /// <remarks>If the server cannot start, the task has already failed when this method returns.</remarks>
     public static async Task RunAsync(
         IPEndPoint address,
-        DataDirectory data,
+        SequencerDataDirectory data,
         Action<string> print,
         CancellationToken stop
     )
     {
-        using var journal = data.OpenServerJournal(address.Port, out var node);
+        using var journal = data.OpenJournalAndRestoreServer(address.Port, out var node);
 
         // There are more handlers than connections, so silent connections are evicted before they use up the handlers.
         using var listener = new SocketListener(address, MaxConnections, maxHandlers: 2 * MaxConnections);
         var host = new DeliveryServerHost(node, journal, address.Port, print);
         print($"Listenning on server: {address.Port}"); // The original's spelling.
-        await TaskGroup.RunAsync(
+        await TaskGroup.RunUntilAnyEndsAsync(
             [host._loop.RunAsync, token => listener.RunAsync(host.ServeConnectionAsync, token)],
             stop
         );
@@ -52,14 +52,14 @@ internal sealed class DeliveryServerHost
 
     private async Task ServeConnectionAsync(
         Socket connection,
-        ConnectionTable.Entry entry,
+        InboundConnectionLimiter.Entry entry,
         CancellationToken cancellation
     )
     {
         // The message has no terminator and the sender keeps the connection open, so one read is the message.
-        var buffer = new byte[WireFormat.MaxMessageBytes];
+        var buffer = new byte[SequencerWireFormat.MaxMessageBytes];
         var length = await connection.ReceiveAsync(buffer, cancellation);
-        if (WireFormat.ParseId(buffer.AsSpan(0, length)) is not { } id)
+        if (SequencerWireFormat.ParseId(buffer.AsSpan(0, length)) is not { } id)
         {
             return;
         }
@@ -70,7 +70,7 @@ internal sealed class DeliveryServerHost
         var response = await _loop.SubmitRequestAsync(SequencerMessage.Broadcast(id), cancellation);
         if (response.Kind == SequencerMessageKind.Acknowledgment)
         {
-            await connection.SendAsync(WireFormat.EncodeId(response.Id), cancellation);
+            await connection.SendAsync(SequencerWireFormat.EncodeId(response.Id), cancellation);
         }
     }
 }

@@ -73,7 +73,7 @@ internal static class SequencerCliCommand
             CreateServerCommand(),
             CreateClientCommand(),
         };
-        command.SetServerAction(
+        command.SetRunUntilShutdownAction(
             async (parseResult, stop) =>
             {
                 var placement = (parseResult.GetValue(processes), parseResult.GetValue(external)) switch
@@ -101,7 +101,7 @@ internal static class SequencerCliCommand
                     parseResult.GetRequiredValue(dataPath),
                     placement,
                     parseResult.GetValue(continueAfter),
-                    printer.Print,
+                    printer.EnqueueLine,
                     stop
                 );
             }
@@ -119,16 +119,16 @@ internal static class SequencerCliCommand
     )
     {
         var window = SequencerHost.ComputeSendWindowSize(config.ServerCount);
-        var data = new DataDirectory(dataPath);
+        var data = new SequencerDataDirectory(dataPath);
         var hasExternalServers = placement == ServerPlacement.External;
-        using var journal = data.OpenSequencerJournal(
+        using var journal = data.OpenJournalAndRestoreSequencer(
             config.ServerPorts,
             window,
             hasExternalServers,
             continueAfter,
             out var node
         );
-        using var clients = SequencerHost.Listen(config.SequencerAddress);
+        using var clients = SequencerHost.CreateClientListener(config.SequencerAddress);
         var sequencer = new SequencerHost(node, journal, config.ServerAddresses, print);
         await (
             placement switch
@@ -156,7 +156,7 @@ internal static class SequencerCliCommand
 
     private static async Task RunWithInProcessServersAsync(
         SequencerConfig config,
-        DataDirectory data,
+        SequencerDataDirectory data,
         Func<CancellationToken, Task> runSequencer,
         Action<string> print,
         CancellationToken stop
@@ -172,7 +172,7 @@ internal static class SequencerCliCommand
             loops.Add(token => DeliveryServerHost.RunAsync(address, data, print, token));
         }
 
-        await TaskGroup.RunAsync([.. loops, runSequencer], stop);
+        await TaskGroup.RunUntilAnyEndsAsync([.. loops, runSequencer], stop);
     }
 
     private static async Task RunWithChildProcessesAsync(
@@ -225,13 +225,13 @@ internal static class SequencerCliCommand
             address,
             dataPath,
         };
-        command.SetServerAction(
+        command.SetRunUntilShutdownAction(
             async (parseResult, stop) =>
             {
                 var endPoint = KestrelHost.ResolveEndPoint(parseResult.GetRequiredValue(address));
-                var data = new DataDirectory(parseResult.GetRequiredValue(dataPath));
+                var data = new SequencerDataDirectory(parseResult.GetRequiredValue(dataPath));
                 await using var printer = CreatePrinter();
-                await DeliveryServerHost.RunAsync(endPoint, data, printer.Print, stop);
+                await DeliveryServerHost.RunAsync(endPoint, data, printer.EnqueueLine, stop);
             }
         );
         return command;

@@ -26,7 +26,7 @@ internal static class SequencerClient
     }
 
     private static async Task<string> RequestIdAsync(HostAndPort sequencer) =>
-        await TcpRequestClient.SendAsync(
+        await TcpRequestClient.SendAndReadResponseAsync(
             sequencer,
             "get",
             $"Cannot reach a sequencer at {sequencer}. Start one with 'ordo {SystemCommand.Name} sequencer'."

@@ -10,7 +10,7 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int Fi
     public const int MaxServers = 1000;
 
     /// <summary>The names of each setting in the two original programs.</summary>
-    private static readonly string[][] SettingAliases =
+    private static readonly string[][] SettingNameAliases =
     [
         ["HOST"],
         ["sequencer_port", "GENERATOR_PORT"],
@@ -37,14 +37,14 @@ internal sealed record SequencerConfig(IPAddress Host, int SequencerPort, int Fi
             .Where(parts => parts.Length == 2)
             .GroupBy(parts => parts[0], parts => parts[1].Trim('"', '\''))
             .ToDictionary(group => group.Key, group => group.Last());
-        var host = GetString(SettingAliases[0]);
+        var host = GetString(SettingNameAliases[0]);
         var config = new SequencerConfig(
             host == "localhost" ? IPAddress.Loopback
                 : IPAddress.TryParse(host, out var address) ? address
-                : throw CreateInvalidValueError(SettingAliases[0], host, "an IP address or localhost"),
-            GetNumber(SettingAliases[1], IPEndPoint.MaxPort),
-            GetNumber(SettingAliases[2], IPEndPoint.MaxPort),
-            GetNumber(SettingAliases[3], MaxServers)
+                : throw CreateInvalidValueError(SettingNameAliases[0], host, "an IP address or localhost"),
+            GetNumber(SettingNameAliases[1], IPEndPoint.MaxPort),
+            GetNumber(SettingNameAliases[2], IPEndPoint.MaxPort),
+            GetNumber(SettingNameAliases[3], MaxServers)
         );
         return config.EnsureValid();
 

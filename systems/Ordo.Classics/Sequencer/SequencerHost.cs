@@ -13,21 +13,21 @@ internal sealed class SequencerHost
 {
     /// <summary>How many clients are served at once. Further ones wait in the listen backlog.</summary>
     /// <remarks>With at most half of the table, clients are not evicted by a flood on one other port.</remarks>
-    private static readonly int MaxClients = Math.Min(4096, ConnectionTable.Shared.Capacity / 2);
+    private static readonly int MaxClients = Math.Min(4096, InboundConnectionLimiter.Shared.Capacity / 2);
 
     /// <summary>How long a client may keep its connection after the response.</summary>
-    private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ClientCloseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly NodeEventLoop<SequencerMessage> _loop;
-    private readonly Dictionary<long, ServerIdSender> _senders;
+    private readonly Dictionary<long, IssuedIdSender> _idSendersByServerPort;
     private readonly Action<string> _print;
 
     public SequencerHost(SequencerNode node, Journal journal, IEnumerable<IPEndPoint> servers, Action<string> print)
     {
         _loop = new NodeEventLoop<SequencerMessage>(node, journal, SendToServer, print);
-        _senders = servers.ToDictionary(
+        _idSendersByServerPort = servers.ToDictionary(
             server => (long)server.Port,
-            server => new ServerIdSender(server, _loop, print)
+            server => new IssuedIdSender(server, _loop, print)
         );
         _print = print;
     }
@@ -39,19 +39,23 @@ internal sealed class SequencerHost
         // A server in this process needs three descriptors for its port and its journal. They come from the half
         // of the outgoing budget that the windows leave.
         FileDescriptorLimit.EnsureSufficient(connectionCount: 6 * serverCount, serverCount);
-        return Math.Min(ServerProgress.MaxInFlightIds, ConnectionTable.Shared.Capacity / 2 / serverCount);
+        return Math.Min(
+            ServerDeliveryProgress.MaxInFlightIds,
+            InboundConnectionLimiter.Shared.Capacity / 2 / serverCount
+        );
     }
 
     /// <summary>Opens the client port.</summary>
     /// <exception cref="ListenException">The port is taken, or the address does not belong to this machine.</exception>
-    public static SocketListener Listen(IPEndPoint address) => new(address, MaxClients, maxHandlers: MaxClients);
+    public static SocketListener CreateClientListener(IPEndPoint address) =>
+        new(address, MaxClients, maxHandlers: MaxClients);
 
     /// <summary>Serves the clients of a port until it is canceled.</summary>
     public Task RunAsync(SocketListener clients, CancellationToken stop)
     {
         _print("Sequencer is now accepting connections...");
-        var senders = _senders.Values.Select(sender => (Func<CancellationToken, Task>)sender.RunAsync);
-        return TaskGroup.RunAsync(
+        var senders = _idSendersByServerPort.Values.Select(sender => (Func<CancellationToken, Task>)sender.RunAsync);
+        return TaskGroup.RunUntilAnyEndsAsync(
             [_loop.RunAsync, .. senders, token => clients.RunAsync(ServeClientAsync, token)],
             stop
         );
@@ -60,8 +64,8 @@ internal sealed class SequencerHost
     /// <summary>Discards the client's input. Closing with unread input would reset the connection.</summary>
     private static async Task DiscardClientInputAsync(Socket client)
     {
-        using var timeout = new CancellationTokenSource(CloseTimeout);
-        var buffer = new byte[WireFormat.MaxMessageBytes];
+        using var timeout = new CancellationTokenSource(ClientCloseTimeout);
+        var buffer = new byte[SequencerWireFormat.MaxMessageBytes];
         while (await client.ReceiveAsync(buffer, timeout.Token) > 0)
         {
             await Task.Yield(); // A client that floods its connection must not occupy a thread.
@@ -69,13 +73,17 @@ internal sealed class SequencerHost
     }
 
     /// <summary>Serves a client. The connection itself is the request, because some clients send nothing.</summary>
-    private async Task ServeClientAsync(Socket client, ConnectionTable.Entry entry, CancellationToken cancellation)
+    private async Task ServeClientAsync(
+        Socket client,
+        InboundConnectionLimiter.Entry entry,
+        CancellationToken cancellation
+    )
     {
         entry.MarkActive();
         var from = (IPEndPoint)client.RemoteEndPoint!;
         _print($"Getid Req Received from client {from.Port} {from.Address}");
         var response = await _loop.SubmitRequestAsync(SequencerMessage.Request, cancellation);
-        await client.SendAsync(WireFormat.EncodeId(response.Id), cancellation);
+        await client.SendAsync(SequencerWireFormat.EncodeId(response.Id), cancellation);
         _print("And back to client");
 
         // The side that closes first enters TIME_WAIT. Here that does not use up the client's ephemeral ports.
@@ -83,5 +91,6 @@ internal sealed class SequencerHost
         await DiscardClientInputAsync(client);
     }
 
-    private void SendToServer(Address to, SequencerMessage message) => _senders[to.Number].Send(message.Id);
+    private void SendToServer(Address to, SequencerMessage message) =>
+        _idSendersByServerPort[to.Number].EnqueueId(message.Id);
 }

@@ -13,7 +13,7 @@ internal sealed class SocketListener : IDisposable
 
     private readonly Socket _socket;
     private readonly SemaphoreSlim _handlerSlots;
-    private readonly ConnectionTable.ServerConnections _connections;
+    private readonly InboundConnectionLimiter.ServerConnections _connections;
 
     /// <summary>Starts listening. Connections wait in the backlog until <see cref="RunAsync"/> is called.</summary>
     /// <param name="address">The address to listen on.</param>
@@ -22,7 +22,7 @@ internal sealed class SocketListener : IDisposable
     /// <exception cref="ListenException">The port is taken, or the address does not belong to this machine.</exception>
     public SocketListener(IPEndPoint address, int maxConnections, int maxHandlers)
     {
-        _connections = new ConnectionTable.ServerConnections(ConnectionTable.Shared, maxConnections);
+        _connections = new InboundConnectionLimiter.ServerConnections(InboundConnectionLimiter.Shared, maxConnections);
         _handlerSlots = new SemaphoreSlim(maxHandlers);
         _socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
@@ -48,7 +48,7 @@ internal sealed class SocketListener : IDisposable
     /// <param name="cancellation">Is canceled if the connection is evicted or the server stops.</param>
     public delegate Task ConnectionHandler(
         Socket connection,
-        ConnectionTable.Entry entry,
+        InboundConnectionLimiter.Entry entry,
         CancellationToken cancellation
     );
 
@@ -77,7 +77,7 @@ internal sealed class SocketListener : IDisposable
             // This source has no timer, so it needs no disposal. An eviction may cancel it after the handler has ended.
             var connectionCancellation = new CancellationTokenSource();
             using var stopRegistration = stop.Register(connectionCancellation.Cancel);
-            var entry = _connections.Add(() =>
+            var entry = _connections.AddAndEvictIfFull(() =>
             {
                 connectionCancellation.Cancel();
                 connection.Dispose();

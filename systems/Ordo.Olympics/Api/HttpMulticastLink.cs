@@ -11,7 +11,7 @@ internal sealed class HttpMulticastLink : IMulticastLink
     private const int MaxQueuedCalls = 100_000;
 
     private readonly Channel<string> _queuedRequestPaths = Channel.CreateBounded<string>(MaxQueuedCalls);
-    private readonly CancellationTokenSource _stop;
+    private readonly CancellationTokenSource _stopTokenSource;
     private readonly long _viewNumber;
     private readonly string _selfAddress;
     private volatile bool _isBroken;
@@ -22,8 +22,8 @@ internal sealed class HttpMulticastLink : IMulticastLink
     public HttpMulticastLink(string address, long view, string self, CancellationToken stop)
     {
         (_viewNumber, _selfAddress) = (view, self);
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        _ = RunAsync(address, _stop.Token);
+        _stopTokenSource = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        _ = RunSendLoopAsync(address, _stopTokenSource.Token);
     }
 
     public bool IsBroken => _isBroken;
@@ -46,14 +46,14 @@ internal sealed class HttpMulticastLink : IMulticastLink
 
     public void Dispose()
     {
-        _stop.Cancel();
-        _stop.Dispose();
+        _stopTokenSource.Cancel();
+        _stopTokenSource.Dispose();
     }
 
     /// <summary>The source's protocol has no batches, and a sender acknowledges its own messages.</summary>
     private IEnumerable<string> ToRequestPaths(GroupMessage message)
     {
-        if (message is GroupMessage.Request request)
+        if (message is GroupMessage.ClientRequestBatch request)
         {
             foreach (var timestamp in request.GetTimestamps())
             {
@@ -73,9 +73,9 @@ internal sealed class HttpMulticastLink : IMulticastLink
     private string FormatAckPath(long clock, LamportTimestamp message) =>
         $"multicastAck/{clock}/{message.Sender}/{message.Time}/{_selfAddress}";
 
-    private async Task RunAsync(string address, CancellationToken stop)
+    private async Task RunSendLoopAsync(string address, CancellationToken stop)
     {
-        using var peerClient = new PeerClient(ForeignFrontEndEndpoints.MulticastStallTimeout.TotalSeconds);
+        using var peerClient = new HttpRpcClient(ForeignMemberMulticastEndpoints.MulticastStallTimeout.TotalSeconds);
         try
         {
             await foreach (var call in _queuedRequestPaths.Reader.ReadAllAsync(stop))

@@ -38,9 +38,9 @@ internal sealed class MulticastLoop(
     /// <summary>The links to the other front ends, by their runs.</summary>
     private readonly Dictionary<long, IMulticastLink> _linksByIncarnation = [];
 
-    private int _unsentRequestCount;
-    private int _unreportedRequestCount;
-    private GroupChange.DrawWinner? _pendingRaffleDraw;
+    private int _requestCountToMulticast;
+    private int _requestCountToReportToCluster;
+    private GroupChange.RecordRaffleWinner? _pendingRaffleDraw;
 
     /// <summary>The head of the hold-back queue, and the <see cref="Stopwatch"/> time at which it got there.</summary>
     private (LamportTimestamp? Request, long Since) _holdBackQueueHead;
@@ -51,11 +51,11 @@ internal sealed class MulticastLoop(
     public Raffle? Raffle { get; private set; }
 
     /// <summary>The raffle according to the cluster's log, and the latest winners.</summary>
-    public (Raffle Raffle, IReadOnlyList<string> Winners) ClusterLogRaffle =>
+    public (Raffle Raffle, IReadOnlyList<string> Winners) ClusterLogRaffleAndWinners =>
         group.Read(state => (state.LogRaffle, state.Winners.ToList()));
 
     /// <summary>The addresses of Ordo's live front ends. One is removed as soon as its connection breaks.</summary>
-    public IReadOnlyList<string> FrontEndAddresses =>
+    public IReadOnlyList<string> LiveFrontEndAddresses =>
         group.Read(state =>
             state
                 .LiveMembers.Where(member => member.Value != state.ForeignMember?.Incarnation)
@@ -65,19 +65,20 @@ internal sealed class MulticastLoop(
         );
 
     /// <summary>Adds a client request to the total order. The client does not wait for its delivery.</summary>
-    public void AddClientRequest()
+    public void CountClientRequestForOrdering()
     {
-        Interlocked.Increment(ref _unsentRequestCount);
-        Interlocked.Increment(ref _unreportedRequestCount);
+        Interlocked.Increment(ref _requestCountToMulticast);
+        Interlocked.Increment(ref _requestCountToReportToCluster);
     }
 
     /// <summary>Queues a message from another front end. Returns false if the queue is full.</summary>
-    public bool TryPostFrame(long incarnation, MulticastFrame frame) => _inbox.Writer.TryWrite((incarnation, [frame]));
+    public bool TryEnqueueReceivedFrame(long incarnation, MulticastFrame frame) =>
+        _inbox.Writer.TryWrite((incarnation, [frame]));
 
     /// <summary>Returns the raffle entry that a number in [0, 1) selects, or null if there are no entries.</summary>
     public string? ChooseRaffleWinner(double fraction)
     {
-        var (multicast, log) = (Raffle?.Entries ?? [], ClusterLogRaffle.Raffle.Entries);
+        var (multicast, log) = (Raffle?.Entries ?? [], ClusterLogRaffleAndWinners.Raffle.Entries);
         var entries = usesClusterLog ? log : multicast;
         if (entries.Count == 0)
         {
@@ -85,7 +86,7 @@ internal sealed class MulticastLoop(
         }
 
         var winner = $"{entries[(int)(fraction * entries.Count)]}";
-        _pendingRaffleDraw = new GroupChange.DrawWinner(multicast.LastOrDefault(), log.LastOrDefault(), winner);
+        _pendingRaffleDraw = new GroupChange.RecordRaffleWinner(multicast.LastOrDefault(), log.LastOrDefault(), winner);
         return winner;
     }
 
@@ -99,14 +100,14 @@ internal sealed class MulticastLoop(
     }
 
     /// <summary>Receives the messages of another front end. The path ends with the sender's run.</summary>
-    public async Task AcceptWebSocketLinkAsync(HttpContext context)
+    public async Task AcceptAndReadWebSocketAsync(HttpContext context)
     {
         var incarnationText = context.Request.Path.Value!.Split('/')[^1];
         var isFromBrowser = context.Request.Headers.Origin.Count > 0;
         if (
             isFromBrowser
             || !long.TryParse(incarnationText, NumberStyles.None, CultureInfo.InvariantCulture, out var incarnation)
-            || !await IsMemberAsync(incarnation, context.RequestAborted)
+            || !await IsLiveGroupMemberAsync(incarnation, context.RequestAborted)
         )
         {
             context.Response.StatusCode = StatusCodes.Status404NotFound;
@@ -127,15 +128,15 @@ internal sealed class MulticastLoop(
         using var timer = new PeriodicTimer(RequestCountReportInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
-            if (Interlocked.Exchange(ref _unreportedRequestCount, 0) is > 0 and var requests)
+            if (Interlocked.Exchange(ref _requestCountToReportToCluster, 0) is > 0 and var requests)
             {
                 try
                 {
-                    await group.SubmitAsync(new GroupChange.RecordRequests(frontEndId, requests), stop);
+                    await group.SubmitAsync(new GroupChange.RecordRequestCount(frontEndId, requests), stop);
                 }
                 catch (OrdoException failure) when (failure is OrdoUnavailableException or OrdoRejectedException)
                 {
-                    Interlocked.Add(ref _unreportedRequestCount, requests);
+                    Interlocked.Add(ref _requestCountToReportToCluster, requests);
                     throw;
                 }
             }
@@ -143,11 +144,11 @@ internal sealed class MulticastLoop(
     }
 
     /// <summary>Joins the group and runs the multicast. Returns if the group removes this front end.</summary>
-    public async Task RunAsync(CancellationToken stop)
+    public async Task JoinGroupAndRunAsync(CancellationToken stop)
     {
         try
         {
-            await RunAsync(Random.Shared.NextInt64(1, long.MaxValue), stop);
+            await JoinGroupAndRunAsync(Random.Shared.NextInt64(1, long.MaxValue), stop);
         }
         finally
         {
@@ -156,7 +157,7 @@ internal sealed class MulticastLoop(
         }
     }
 
-    private async Task RunAsync(long incarnation, CancellationToken stop)
+    private async Task JoinGroupAndRunAsync(long incarnation, CancellationToken stop)
     {
         var multicast = new GroupMulticast(frontEndId, incarnation);
         if (!await TrySubmitGroupChangeAsync(new GroupChange.Join(frontEndId, incarnation, address), stop))
@@ -191,7 +192,7 @@ internal sealed class MulticastLoop(
 
             foreach (var failed in FindFailedIncarnations(multicast, foreign))
             {
-                await TrySubmitGroupChangeAsync(new GroupChange.Leave(failed), stop);
+                await TrySubmitGroupChangeAsync(new GroupChange.RemoveMember(failed), stop);
             }
         }
     }
@@ -206,14 +207,14 @@ internal sealed class MulticastLoop(
             }
         }
 
-        var requests = Math.Min(Volatile.Read(ref _unsentRequestCount), MaxRequestsPerStep);
+        var requests = Math.Min(Volatile.Read(ref _requestCountToMulticast), MaxRequestsPerStep);
         if (
             requests > 0
             && multicast.HeldBackCount < MaxHeldBackRequests
             && multicast.MulticastRequests(requests) is not null
         )
         {
-            Interlocked.Add(ref _unsentRequestCount, -requests);
+            Interlocked.Add(ref _requestCountToMulticast, -requests);
         }
 
         if (multicast.Outbox.Count > 0)
@@ -243,7 +244,9 @@ internal sealed class MulticastLoop(
         {
             _holdBackQueueHead = (head, Stopwatch.GetTimestamp());
         }
-        else if (Stopwatch.GetElapsedTime(_holdBackQueueHead.Since) > ForeignFrontEndEndpoints.MulticastStallTimeout)
+        else if (
+            Stopwatch.GetElapsedTime(_holdBackQueueHead.Since) > ForeignMemberMulticastEndpoints.MulticastStallTimeout
+        )
         {
             failed.Add(foreign.Incarnation);
         }
@@ -276,7 +279,7 @@ internal sealed class MulticastLoop(
         }
     }
 
-    private async Task<bool> IsMemberAsync(long incarnation, CancellationToken stop)
+    private async Task<bool> IsLiveGroupMemberAsync(long incarnation, CancellationToken stop)
     {
         try
         {

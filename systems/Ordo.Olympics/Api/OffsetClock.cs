@@ -27,7 +27,7 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
         }
     }
 
-    /// <summary>Returns the difference to the leader's clock, and remembers it for <see cref="AdjustToAverage"/>.</summary>
+    /// <summary>Returns the difference to the leader's clock, and remembers it for <see cref="AdjustToBerkeleyAverage"/>.</summary>
     public double MeasureDifferenceToLeader(double leaderOffset)
     {
         lock (_lock)
@@ -43,7 +43,7 @@ internal sealed class OffsetClock(TimeProvider time, double offset)
     /// caller has read the clock during the round.
     /// </param>
     /// <returns>The new offset.</returns>
-    public double AdjustToAverage(double average, double? leaderOffset = null)
+    public double AdjustToBerkeleyAverage(double average, double? leaderOffset = null)
     {
         lock (_lock)
         {

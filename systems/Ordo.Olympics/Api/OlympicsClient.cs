@@ -9,10 +9,10 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
 {
     private const int AttemptsBeforeWarning = 10; // Tries before it says why it waits.
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan RebalanceInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FrontEndReassignmentInterval = TimeSpan.FromSeconds(5);
 
-    private readonly PeerClient _peerClient = new();
-    private readonly SemaphoreSlim _lock = new(1);
+    private readonly HttpRpcClient _peerClient = new();
+    private readonly SemaphoreSlim _frontEndAssignmentLock = new(1);
     private string? _frontEndAddress;
     private string? _lastPrintedLine;
     private long _frontEndAssignedAt;
@@ -35,7 +35,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
                 );
             }
 
-            if (await GetFrontEndAddressAsync(stop) is not { } server)
+            if (await GetOrRenewFrontEndAddressAsync(stop) is not { } server)
             {
                 await Task.Delay(RetryDelay, stop);
             }
@@ -66,19 +66,19 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
         }
 
         _peerClient.Dispose();
-        _lock.Dispose();
+        _frontEndAssignmentLock.Dispose();
     }
 
     /// <summary>
     /// The front-end to ask; now and then another one, so that a server that comes back has clients again.
     /// </summary>
-    private async Task<string?> GetFrontEndAddressAsync(CancellationToken stop)
+    private async Task<string?> GetOrRenewFrontEndAddressAsync(CancellationToken stop)
     {
-        await _lock.WaitAsync(stop);
+        await _frontEndAssignmentLock.WaitAsync(stop);
         try
         {
             var previous = _frontEndAddress;
-            if (previous is not null && Stopwatch.GetElapsedTime(_frontEndAssignedAt) < RebalanceInterval)
+            if (previous is not null && Stopwatch.GetElapsedTime(_frontEndAssignedAt) < FrontEndReassignmentInterval)
             {
                 return previous;
             }
@@ -100,7 +100,7 @@ internal sealed class OlympicsClient(string dispatcher, TextWriter output) : IAs
         }
         finally
         {
-            _lock.Release();
+            _frontEndAssignmentLock.Release();
         }
     }
 

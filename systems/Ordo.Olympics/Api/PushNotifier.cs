@@ -11,14 +11,17 @@ internal sealed class PushNotifier(
     ServerRegistry registry,
     IScoreStore store,
     Func<IReadOnlyList<string>> frontEnds,
-    PeerClient peerClient
+    HttpRpcClient peerClient
 )
 {
     private const int MaxPushAttempts = 10; // Then a client is gone.
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ScorePollInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<(string Client, string Event), (long LastPushed, Task PushTask)> _subscribers = [];
+    private readonly Dictionary<
+        (string Client, string Event),
+        (long LastPushed, Task PushTask)
+    > _pushProgressBySubscriber = [];
 
     /// <summary>Tells a client of the scores from now on.</summary>
     /// <exception cref="RequestFailedException">There are too many.</exception>
@@ -29,7 +32,7 @@ internal sealed class PushNotifier(
             (await store.ReadScoreboardAsync()).LastUpdateNumber
         );
         if (
-            await registry.SubmitChangeAsync(new RegistryChange.SetSubscription(client, eventName, subscription))
+            await registry.SubmitChangeAsync(new RegistryChange.SetPushSubscription(client, eventName, subscription))
             is null
         )
         {
@@ -40,7 +43,7 @@ internal sealed class PushNotifier(
     /// <summary>Runs until told to stop.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
-        using var timer = new PeriodicTimer(PollInterval);
+        using var timer = new PeriodicTimer(ScorePollInterval);
         while (await timer.WaitForNextTickAsync(stop))
         {
             try
@@ -73,7 +76,10 @@ internal sealed class PushNotifier(
                 )
                 .ToDictionary(client => (client.Key, client.Event), client => client.Subscription)
         );
-        _subscribers.Keys.Except(assigned.Keys).ToList().ForEach(key => _subscribers.Remove(key));
+        _pushProgressBySubscriber
+            .Keys.Except(assigned.Keys)
+            .ToList()
+            .ForEach(key => _pushProgressBySubscriber.Remove(key));
         if (assigned.Count == 0)
         {
             return;
@@ -92,7 +98,7 @@ internal sealed class PushNotifier(
                         subscription.SinceUpdate,
                         skippedCount + latest.FindLastIndex(change => change.Row == eventName)
                     );
-            var (lastPushed, pushTask) = _subscribers.GetValueOrDefault(
+            var (lastPushed, pushTask) = _pushProgressBySubscriber.GetValueOrDefault(
                 (client, eventName),
                 (since, Task.CompletedTask)
             );
@@ -102,15 +108,15 @@ internal sealed class PushNotifier(
                     .Skip((int)Math.Clamp(lastPushed - skippedCount, 0, latest.Count))
                     .Where(change => change.Row == eventName)
                     .ToList();
-                _subscribers[(client, eventName)] = (
+                _pushProgressBySubscriber[(client, eventName)] = (
                     updateCount,
-                    updates.Count == 0 ? pushTask : PushUpdatesAsync(client, eventName, updates, stop)
+                    updates.Count == 0 ? pushTask : PushWithRetryOrUnsubscribeAsync(client, eventName, updates, stop)
                 );
             }
         }
     }
 
-    private async Task PushUpdatesAsync(
+    private async Task PushWithRetryOrUnsubscribeAsync(
         string client,
         string eventName,
         IReadOnlyList<ScoreChange> updates,
@@ -132,7 +138,7 @@ internal sealed class PushNotifier(
                 if (++attempts == MaxPushAttempts)
                 {
                     await registry.SubmitChangeAsync(
-                        new RegistryChange.SetSubscription(client, eventName, Subscription: null)
+                        new RegistryChange.SetPushSubscription(client, eventName, Subscription: null)
                     );
                     return;
                 }

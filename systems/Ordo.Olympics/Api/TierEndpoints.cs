@@ -20,12 +20,12 @@ internal static class TierEndpoints
         {
             [("getMedalTally", 1)] = arguments =>
             {
-                multicast.AddClientRequest();
+                multicast.CountClientRequestForOrdering();
                 return scoreService.GetMedalTallyAsync(arguments[0]);
             },
             [("getScore", 1)] = arguments =>
             {
-                multicast.AddClientRequest();
+                multicast.CountClientRequestForOrdering();
                 return scoreService.GetScoreAsync(arguments[0]);
             },
             [("incrementMedalTally", 3)] = arguments =>
@@ -50,15 +50,15 @@ internal static class TierEndpoints
             [("registerClient", 2)] = arguments =>
                 ToEmptyResponseAsync(
                     pushNotifier.SubscribeAsync(
-                        PathArguments.ParseAddress(arguments[0]),
+                        UrlPathArguments.ParseAddress(arguments[0]),
                         ScoreService.EnsureValidSportEvent(arguments[1])
                     )
                 ),
             [("unregisterClient", 2)] = arguments =>
                 ToEmptyResponseAsync(
                     registry.SubmitChangeAsync(
-                        new RegistryChange.SetSubscription(
-                            PathArguments.ParseAddress(arguments[0]),
+                        new RegistryChange.SetPushSubscription(
+                            UrlPathArguments.ParseAddress(arguments[0]),
                             ScoreService.EnsureValidSportEvent(arguments[1]),
                             Subscription: null
                         )
@@ -69,7 +69,7 @@ internal static class TierEndpoints
                 new(
                     new JsonObject
                     {
-                        ["winner"] = multicast.ChooseRaffleWinner(PathArguments.ParseDouble(arguments[0], 0, 1))
+                        ["winner"] = multicast.ChooseRaffleWinner(UrlPathArguments.ParseDouble(arguments[0], 0, 1))
                             ?? "No Winner Yet",
                     }
                 ),
@@ -116,7 +116,7 @@ internal static class TierEndpoints
                             : $"No server with address {arguments[0]} found"
                     ),
             [("getAllServers", 0)] = _ => new(ToServerListResponse(registry.ElectionRingServers)),
-            [("getAllFrontEndServers", 0)] = _ => new(ToServerListResponse(registry.FrontEnds)),
+            [("getAllFrontEndServers", 0)] = _ => new(ToServerListResponse(registry.LiveFrontEnds)),
             [("getLeaderElectionLock", 0)] = async _ => new JsonObject
             {
                 ["can_lock"] = await registry.SubmitChangeAsync(new RegistryChange.AcquireElectionLock()) is not null,
@@ -144,8 +144,8 @@ internal static class TierEndpoints
             // Without a majority nobody can count clients; but scores can still be seen.
             var isCurrent = registry.IsCurrent;
             var server = isCurrent
-                ? await registry.SubmitChangeAsync(new RegistryChange.AssignClient(unreachable))
-                : registry.FrontEnds.FirstOrDefault(server => !unreachable.Contains(server.Address))?.Address;
+                ? await registry.SubmitChangeAsync(new RegistryChange.AssignClientToFrontEnd(unreachable))
+                : registry.LiveFrontEnds.FirstOrDefault(server => !unreachable.Contains(server.Address))?.Address;
             if (server is null || await isReachable(server))
             {
                 return server ?? throw new RequestFailedException("No front end is available");
@@ -164,7 +164,7 @@ internal static class TierEndpoints
         new() { ["servers"] = new JsonArray([.. servers.Select(server => JsonValue.Create(server.Address))]) };
 
     private static string ParseUnixTimestamp(string text) =>
-        PathArguments
+        UrlPathArguments
             .ParseDouble(text, 0, ScoreService.MaxUnixSeconds - 1)
             .ToString("F6", CultureInfo.InvariantCulture);
 }

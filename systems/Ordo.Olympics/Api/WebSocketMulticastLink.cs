@@ -16,13 +16,13 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
     private static readonly TimeSpan PeerTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Channel<byte[]> _sendQueue = Channel.CreateBounded<byte[]>(MaxQueuedBatches);
-    private readonly CancellationTokenSource _stop;
+    private readonly CancellationTokenSource _stopTokenSource;
     private volatile bool _isBroken;
 
     public WebSocketMulticastLink(Uri peerUri, CancellationToken stop)
     {
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        _ = RunAsync(peerUri, _stop.Token);
+        _stopTokenSource = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        _ = ConnectAndSendUntilClosedAsync(peerUri, _stopTokenSource.Token);
     }
 
     public bool IsBroken => _isBroken;
@@ -37,8 +37,8 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
 
     public void Dispose()
     {
-        _stop.Cancel();
-        _stop.Dispose();
+        _stopTokenSource.Cancel();
+        _stopTokenSource.Dispose();
     }
 
     /// <summary>Gives what the other side sends until the connection ends.</summary>
@@ -77,7 +77,7 @@ internal sealed class WebSocketMulticastLink : IMulticastLink
         }
     }
 
-    private async Task RunAsync(Uri peerUri, CancellationToken stop)
+    private async Task ConnectAndSendUntilClosedAsync(Uri peerUri, CancellationToken stop)
     {
         try
         {

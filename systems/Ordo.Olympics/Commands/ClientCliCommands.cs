@@ -14,11 +14,11 @@ internal static class ClientCliCommands
 {
     private static readonly TimeSpan ScorePollInterval = TimeSpan.FromSeconds(5);
     private static readonly string TeamPrompt = $"Enter team name ({FormatList(ScoreService.TeamNames)}):";
-    private static readonly string EventPrompt = $"Enter event type ({FormatList(ScoreService.SportEventNames)}):";
+    private static readonly string SportEventPrompt = $"Enter event type ({FormatList(ScoreService.SportEventNames)}):";
 
     /// <summary><c>ordo olympics client</c>.</summary>
     public static CliCommand CreateClientCommand() =>
-        Create(
+        CreateMenuOrBenchmarkCommand(
             "client",
             "Shows scores and medals.",
             "dispatcher",
@@ -45,7 +45,7 @@ internal static class ClientCliCommands
                                 QueryAndPrintAsync(
                                     client,
                                     parseResult,
-                                    EventPrompt,
+                                    SportEventPrompt,
                                     "getScore",
                                     "Score:",
                                     "scores",
@@ -72,14 +72,14 @@ internal static class ClientCliCommands
             0,
             3600
         );
-        return Create(
+        return CreateMenuOrBenchmarkCommand(
             "cacofonix",
             "Sets scores, and counts medals.",
             "server",
             delay,
             (client, parseResult, stop) => RunMenuAsync(parseResult, stop, ("setScore", async () =>
                     {
-                        var eventName = await PromptAsync(parseResult, EventPrompt, stop);
+                        var eventName = await PromptAsync(parseResult, SportEventPrompt, stop);
                         var rome = await PromptAsync(parseResult, "Enter score of Rome:", stop);
                         await PrintUpdateResultAsync(
                             client.CallFrontEndAsync(
@@ -139,7 +139,7 @@ internal static class ClientCliCommands
         );
     }
 
-    private static CliCommand Create(
+    private static CliCommand CreateMenuOrBenchmarkCommand(
         string name,
         string description,
         string optionPrefix,
@@ -187,7 +187,7 @@ internal static class ClientCliCommands
             command.Add(delay);
         }
 
-        command.SetServerAction(
+        command.SetRunUntilShutdownAction(
             async (parseResult, stop) =>
             {
                 await using var client = new OlympicsClient(
@@ -211,7 +211,7 @@ internal static class ClientCliCommands
                         requestTime.Start();
                         var response = await send();
                         requestTime.Stop();
-                        if (!PeerClient.IsSuccess(response))
+                        if (!HttpRpcClient.IsSuccessResponse(response))
                         {
                             failures.Add($"{response?["message"] ?? "no answer came"}");
                         }

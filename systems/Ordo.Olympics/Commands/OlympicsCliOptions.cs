@@ -22,16 +22,16 @@ internal sealed class OlympicsCliOptions
     private const double MinPeriodSeconds = 0.05;
     private const double MaxPeriodSeconds = 86_400;
 
-    private const int PeerPortOffset = 100; // From a server's port to the one where the others reach its member of the cluster,
-    private const int ApiPortOffset = 200; // and to the one where servers reach it that have none.
+    private const int ClusterPeerPortOffset = 100; // From a server's port to the one where the others reach its member of the cluster,
+    private const int ClusterApiPortOffset = 200; // and to the one where servers reach it that have none.
 
     private readonly Option<IPAddress?> _dispatcherHostOption = CreateHostOption(
         "--disp_ip",
         "Where the dispatcher listens, and the front-ends with it.",
         IPAddress.Loopback
     );
-    private readonly Option<int> _dispatcherPortOption = CreatePortOption("--disp_port", "Its port.", 9000);
-    private readonly Option<int> _firstFrontEndPortOption = CreatePortOption(
+    private readonly Option<int> _dispatcherPortOption = CreatePortOrCountOption("--disp_port", "Its port.", 9000);
+    private readonly Option<int> _firstFrontEndPortOption = CreatePortOrCountOption(
         "--fes_port",
         "The port of front-end 0; the others have the next ones.",
         10_000
@@ -41,7 +41,7 @@ internal sealed class OlympicsCliOptions
         "Where the database listens.",
         IPAddress.Loopback
     );
-    private readonly Option<int> _databasePortOption = CreatePortOption("--db_port", "Its port.", 8000);
+    private readonly Option<int> _databasePortOption = CreatePortOrCountOption("--db_port", "Its port.", 8000);
     private readonly Option<string> _raffleOrderingOption = new("--raffle_order")
     {
         Description = "Whose order of requests the raffle goes by: the front-ends', or that of the cluster's log.",
@@ -79,7 +79,7 @@ internal sealed class OlympicsCliOptions
     }
 
     public Option<int> FrontEndCountOption { get; } =
-        CreatePortOption("--n_servers", $"How many front-ends there are, up to {MaxFrontEnds}.", 2);
+        CreatePortOrCountOption("--n_servers", $"How many front-ends there are, up to {MaxFrontEnds}.", 2);
     public Option<bool> EnableElectionsOption { get; } =
         CreateBooleanOption("--is_leader_election", "Whether the servers hold periodic leader elections.");
     public Option<bool> EnableClockSyncOption { get; } =
@@ -102,7 +102,7 @@ internal sealed class OlympicsCliOptions
             HelpName = "DIR",
         };
 
-    public ClusterCliOptions ClusterOptions { get; } = new("olympics");
+    public BackingClusterCliOptions ClusterOptions { get; } = new("olympics");
 
     private IReadOnlyList<Option> AllOptions =>
         [
@@ -235,11 +235,11 @@ internal sealed class OlympicsCliOptions
         return memberId == 0 && parseResult.GetValue(ClusterOptions.ExternalClusterOption) is null
             ? Task.FromResult(
                 BackingCluster.ForEndpoints(
-                    [.. members.Select(member => $"{member.Address}:{member.Port + ApiPortOffset}")],
+                    [.. members.Select(member => $"{member.Address}:{member.Port + ClusterApiPortOffset}")],
                     ClusterOptions.RequestTimeout
                 )
             )
-            : ClusterOptions.OpenClusterAsync(
+            : ClusterOptions.ConnectOrStartEmbeddedAsync(
                 parseResult,
                 stop,
                 member =>
@@ -251,8 +251,8 @@ internal sealed class OlympicsCliOptions
                             new ClusterFileMember(
                                 index + 1,
                                 $"{endpoint.Address}",
-                                endpoint.Port + ApiPortOffset,
-                                endpoint.Port + PeerPortOffset,
+                                endpoint.Port + ClusterApiPortOffset,
+                                endpoint.Port + ClusterPeerPortOffset,
                                 $"server-{index + 1}"
                             )
                         );
@@ -308,7 +308,7 @@ internal sealed class OlympicsCliOptions
         return null;
     }
 
-    private static Option<int> CreatePortOption(string name, string description, int defaultValue) =>
+    private static Option<int> CreatePortOrCountOption(string name, string description, int defaultValue) =>
         new(name)
         {
             Description = description,
@@ -319,7 +319,7 @@ internal sealed class OlympicsCliOptions
                         result,
                         name,
                         1,
-                        name == "--n_servers" ? MaxFrontEnds : HostAndPort.MaxPort - ApiPortOffset - MaxFrontEnds
+                        name == "--n_servers" ? MaxFrontEnds : HostAndPort.MaxPort - ClusterApiPortOffset - MaxFrontEnds
                     ) ?? 0
                 ),
             DefaultValueFactory = _ => defaultValue,

@@ -15,7 +15,7 @@ namespace Ordo.Olympics.Commands;
 /// <summary>What one tier does.</summary>
 /// <param name="HandleRequest">Handles its HTTP requests.</param>
 /// <param name="BackgroundLoops">Its background loops. One that returns or loses the cluster is started again.</param>
-internal sealed record TierHandlers(
+internal sealed record TierHandlerAndLoops(
     RequestDelegate HandleRequest,
     IReadOnlyList<Func<CancellationToken, Task>> BackgroundLoops
 );
@@ -26,7 +26,7 @@ internal sealed record TierHandlers(
 internal sealed class OlympicsServer : IAsyncDisposable
 {
     /// <summary>The calls that a user may type into the address bar of a browser.</summary>
-    private static readonly string[] ReadOnlyPaths =
+    private static readonly string[] ReadOnlyRequestPaths =
     [
         "/getMedalTally",
         "/getScore",
@@ -42,7 +42,7 @@ internal sealed class OlympicsServer : IAsyncDisposable
     private readonly IOrdoClient _clusterClient;
     private readonly ServerTier _tier;
     private readonly List<IAsyncDisposable> _replicas = [];
-    private readonly List<IDisposable> _resources = [];
+    private readonly List<IDisposable> _resourcesToDispose = [];
 
     private OlympicsServer(IOrdoClient cluster, ServerTier tier, ElectionAndClockSettings ring, Action<string> print)
     {
@@ -59,14 +59,14 @@ internal sealed class OlympicsServer : IAsyncDisposable
                 _ => 0,
             }
         );
-        PeerClient = new PeerClient(tier == ServerTier.Dispatcher ? 0.3 : 1); // Whoever asks the dispatcher waits no longer than a second.
-        Print = print;
+        RpcClient = new HttpRpcClient(tier == ServerTier.Dispatcher ? 0.3 : 1); // Whoever asks the dispatcher waits no longer than a second.
+        PrintLine = print;
     }
 
     public ServerRegistry Registry { get; private set; } = null!;
     public OffsetClock Clock { get; }
-    public PeerClient PeerClient { get; }
-    public Action<string> Print { get; }
+    public HttpRpcClient RpcClient { get; }
+    public Action<string> PrintLine { get; }
 
     /// <summary>Runs a server until told to stop.</summary>
     public static async Task RunAsync(
@@ -76,20 +76,20 @@ internal sealed class OlympicsServer : IAsyncDisposable
         IPEndPoint address,
         int number,
         string startupMessage,
-        Func<OlympicsServer, CancellationToken, Task<TierHandlers>> createHandlers,
+        Func<OlympicsServer, CancellationToken, Task<TierHandlerAndLoops>> createHandlers,
         CancellationToken stop
     )
     {
         await using var printer = new LinePrinter(parseResult.InvocationConfiguration.Output);
         await using var cluster = await options.OpenClusterAsync(parseResult, address, stop);
-        await cluster.RunServiceAsync(
+        await cluster.RunServiceWhileMemberRunsAsync(
             async serverStop =>
             {
                 await using var server = new OlympicsServer(
                     cluster.Client,
                     tier,
                     options.GetElectionAndClockSettings(parseResult),
-                    printer.Print
+                    printer.EnqueueLine
                 );
                 server.Registry = new ServerRegistry(
                     await server.OpenReplicaAsync<ReplicatedServerRegistry>("olympics-servers", serverStop),
@@ -99,12 +99,12 @@ internal sealed class OlympicsServer : IAsyncDisposable
                 if (tier != ServerTier.Dispatcher) // The dispatcher never reads or writes scores.
                 {
                     var guard = options.CreateStoreSelectionGuard(parseResult, server.Registry);
-                    await guard.RegisterStoreAsync(tier, serverStop);
-                    loops.Add(guard.WatchForStoreSwitchAsync);
+                    await guard.RegisterOrSwitchStoreAsync(tier, serverStop);
+                    loops.Add(guard.ThrowWhenStoreSwitchesAsync);
                 }
 
                 var handlers = await createHandlers(server, serverStop);
-                await server.ServeAsync(
+                await server.ServeHttpAndRunLoopsAsync(
                     address,
                     startupMessage,
                     handlers with
@@ -143,14 +143,14 @@ internal sealed class OlympicsServer : IAsyncDisposable
     public T RegisterForDispose<T>(T resource)
         where T : IDisposable
     {
-        _resources.Add(resource);
+        _resourcesToDispose.Add(resource);
         return resource;
     }
 
     public async ValueTask DisposeAsync()
     {
-        _resources.ForEach(resource => resource.Dispose());
-        PeerClient.Dispose();
+        _resourcesToDispose.ForEach(resource => resource.Dispose());
+        RpcClient.Dispose();
         foreach (var replica in _replicas)
         {
             await replica.DisposeAsync();
@@ -182,8 +182,10 @@ internal sealed class OlympicsServer : IAsyncDisposable
     /// <summary>The protocol uses GET for every call, including those that change scores.</summary>
     private static bool IsStateChangingRequest(HttpRequest request)
     {
-        var isQuery = ReadOnlyPaths.Any(query => request.Path.StartsWithSegments(query, StringComparison.Ordinal));
-        return !isQuery && !ScoreboardEndpoints.IsPageFile(request);
+        var isQuery = ReadOnlyRequestPaths.Any(query =>
+            request.Path.StartsWithSegments(query, StringComparison.Ordinal)
+        );
+        return !isQuery && !ScoreboardEndpoints.IsStaticFileRequest(request);
     }
 
     /// <summary>A page switches to another front end when its own stops, so it makes cross-origin requests.</summary>
@@ -193,10 +195,10 @@ internal sealed class OlympicsServer : IAsyncDisposable
         return Registry.Read(servers => servers.Servers.ContainsKey(address));
     }
 
-    private async Task ServeAsync(
+    private async Task ServeHttpAndRunLoopsAsync(
         IPEndPoint address,
         string startupMessage,
-        TierHandlers handlers,
+        TierHandlerAndLoops handlers,
         CancellationToken stop
     )
     {
@@ -209,26 +211,26 @@ internal sealed class OlympicsServer : IAsyncDisposable
         host.MapRoutes(app => app.UseWebSockets().Run(handlers.HandleRequest));
         var initialOffset = Clock.OffsetSeconds; // The leader can set the clock as soon as the port is open.
         await host.StartAsync(stop);
-        Print($"{startupMessage} {address.Address} {address.Port}");
-        Print(
+        PrintLine($"{startupMessage} {address.Address} {address.Port}");
+        PrintLine(
             $"Running {_tier switch { ServerTier.FrontEnd => "Front End", ServerTier.Database => "Database Server", _ => "Dispatcher" }} HTTP Server"
         );
         if (_tier != ServerTier.Dispatcher)
         {
-            Print($"Initial Offset of {address} is {initialOffset}");
+            PrintLine($"Initial Offset of {address} is {initialOffset}");
         }
 
         try
         {
             Func<CancellationToken, Task> heartbeatLoop = token =>
-                Registry.RunHeartbeatsAsync(() => Clock.OffsetSeconds, token);
+                Registry.HeartbeatAndDetectFailuresAsync(() => Clock.OffsetSeconds, token);
             await await Task.WhenAny(
                 handlers.BackgroundLoops.Append(heartbeatLoop).Select(loop => RunLoopWithRetryAsync(loop, stop))
             );
         }
         finally
         {
-            Print("Shutting down server");
+            PrintLine("Shutting down server");
         }
     }
 }

@@ -15,15 +15,18 @@ namespace Ordo.Olympics.Commands;
 /// <param name="directory">The full path of its score files, or null if it has none.</param>
 internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string store, string? directory)
 {
-    private const double ProbeTimeoutSeconds = 10;
+    private const double ServerPingTimeoutSeconds = 10;
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Returns when the cluster has recorded this server's store. Call it before the port opens.</summary>
     /// <exception cref="CommandException">The system uses the other store, and switching is not safe.</exception>
-    public async Task RegisterStoreAsync(ServerTier tier, CancellationToken stop)
+    public async Task RegisterOrSwitchStoreAsync(ServerTier tier, CancellationToken stop)
     {
-        var current = await SubmitRegistryChangeAsync(new RegistryChange.SetStore(store, Expected: null), stop);
+        var current = await SubmitChangeWithRetryAsync(
+            new RegistryChange.SetScoreStoreKind(store, Expected: null),
+            stop
+        );
         if (current != store)
         {
             await SwitchStoreAsync(current, stop);
@@ -31,13 +34,13 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
 
         if (tier == ServerTier.Database)
         {
-            await SubmitRegistryChangeAsync(new RegistryChange.SetScoreDirectory(directory), stop);
+            await SubmitChangeWithRetryAsync(new RegistryChange.SetScoreDirectory(directory), stop);
         }
     }
 
     /// <summary>Stops a server that missed a switch, because it was paused or unreachable at the time.</summary>
     /// <exception cref="CommandException">The system has switched to the other store.</exception>
-    public async Task WatchForStoreSwitchAsync(CancellationToken stop)
+    public async Task ThrowWhenStoreSwitchesAsync(CancellationToken stop)
     {
         while (registry.Read(state => state.Store) == store)
         {
@@ -62,8 +65,8 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
 
         // A server that responds may have just made the same switch. The cluster's response shows whether it has.
         var running = await FindRunningServerAsync(stop);
-        var change = new RegistryChange.SetStore(store, Expected: running is null ? current : null);
-        if (await SubmitRegistryChangeAsync(change, stop) != store)
+        var change = new RegistryChange.SetScoreStoreKind(store, Expected: running is null ? current : null);
+        if (await SubmitChangeWithRetryAsync(change, stop) != store)
         {
             throw new CommandException(
                 $"{mismatch} Use --store {current}. To switch, first stop all servers. {running} is still running."
@@ -74,7 +77,7 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
     /// <summary>Pings the servers, because the registry still lists those that were stopped together.</summary>
     private async Task<string?> FindRunningServerAsync(CancellationToken stop)
     {
-        using var peerClient = new PeerClient(ProbeTimeoutSeconds);
+        using var peerClient = new HttpRpcClient(ServerPingTimeoutSeconds);
         var servers = registry.Read(state =>
             state.Servers.Values.Where(server => server.Tier != ServerTier.Dispatcher).ToList()
         );
@@ -85,7 +88,7 @@ internal sealed class ScoreStoreSelectionGuard(ServerRegistry registry, string s
     }
 
     /// <summary>Retries until a quorum responds. Both changes are idempotent.</summary>
-    private async Task<string?> SubmitRegistryChangeAsync(RegistryChange change, CancellationToken stop)
+    private async Task<string?> SubmitChangeWithRetryAsync(RegistryChange change, CancellationToken stop)
     {
         while (true)
         {

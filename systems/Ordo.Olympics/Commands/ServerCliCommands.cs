@@ -15,11 +15,11 @@ namespace Ordo.Olympics.Commands;
 /// <summary>The servers of the games: all together, or each by itself.</summary>
 internal static class ServerCliCommands
 {
-    private const string ScoresTopic = "olympics";
+    private const string ScoresTopicName = "olympics";
 
     /// <summary><c>ordo olympics up</c>.</summary>
     public static CliCommand CreateUpCommand() =>
-        Create(
+        CreateServerCommand(
             "up",
             "Starts the dispatcher, the front-ends and the database, each in a process of its own. Ctrl-C ends them.",
             $"ordo {SystemCommand.Name} up --n_servers 4",
@@ -47,20 +47,20 @@ internal static class ServerCliCommands
                     ],
                     (_, line) =>
                     {
-                        printer.Print(line);
-                        controller.HandleOutputLine(line, started!);
+                        printer.EnqueueLine(line);
+                        controller.ExecuteCommandInOutputLine(line, started!);
                     }
                 );
                 await servers.WaitUntilStartedAsync(stop);
-                printer.Print($"Scoreboard: http://{options.GetDispatcherAddress(parseResult)}/");
-                printer.Print("Press CTRL+C to exit");
-                await servers.WaitUntilStoppedAsync(stop);
+                printer.EnqueueLine($"Scoreboard: http://{options.GetDispatcherAddress(parseResult)}/");
+                printer.EnqueueLine("Press CTRL+C to exit");
+                await servers.WaitUntilCanceledOrAllExitedAsync(stop);
             }
         );
 
     /// <summary><c>ordo olympics dispatcher</c>.</summary>
     public static CliCommand CreateDispatcherCommand() =>
-        Create(
+        CreateServerCommand(
             "dispatcher",
             "Leads clients to the front-ends, and draws the raffle.",
             $"ordo {SystemCommand.Name} dispatcher",
@@ -77,17 +77,17 @@ internal static class ServerCliCommands
                         var registry = server.Registry;
                         var router = new RpcRouter(
                             TierEndpoints.ForDispatcher(registry, async address =>
-                                await server.PeerClient.CallAsync(address, "ping", serverStop) is not null
+                                await server.RpcClient.CallAsync(address, "ping", serverStop) is not null
                             )
                         );
                         return Task.FromResult(
-                            new TierHandlers(
+                            new TierHandlerAndLoops(
                                 context =>
-                                    context.Request.Path.Value == "/" && registry.FrontEnds is [var first, ..]
+                                    context.Request.Path.Value == "/" && registry.LiveFrontEnds is [var first, ..]
                                         ? Results.Redirect($"http://{first.Address}/").ExecuteAsync(context)
                                         : router.HandleAsync(context),
                                 parseResult.GetValue(options.EnableRaffleOption)
-                                    ? [token => RunRaffleAsync(server, token)]
+                                    ? [token => RunPeriodicRaffleDrawsAsync(server, token)]
                                     : []
                             )
                         );
@@ -110,7 +110,7 @@ internal static class ServerCliCommands
             "Where it listens, when that is not beside the dispatcher.",
             defaultValue: null
         );
-        var command = Create(
+        var command = CreateServerCommand(
             "frontend",
             "Shows scores to clients, and takes those of Cacofonix.",
             $"ordo {SystemCommand.Name} frontend 1",
@@ -141,7 +141,7 @@ internal static class ServerCliCommands
 
     /// <summary><c>ordo olympics database</c>.</summary>
     public static CliCommand CreateDatabaseCommand() =>
-        Create(
+        CreateServerCommand(
             "database",
             "Serves the database API. With --store files, it also stores the scores.",
             $"ordo {SystemCommand.Name} database",
@@ -158,7 +158,7 @@ internal static class ServerCliCommands
                 )
         );
 
-    private static async Task<TierHandlers> CreateDatabaseHandlersAsync(
+    private static async Task<TierHandlerAndLoops> CreateDatabaseHandlersAsync(
         OlympicsCliOptions options,
         ParseResult parseResult,
         OlympicsServer server,
@@ -169,21 +169,23 @@ internal static class ServerCliCommands
         IScoreStore store;
         if (options.UsesFileStore(parseResult))
         {
-            var directory = server.RegisterForDispose(ScoreDirectory.Open(options.GetScoreDirectory(parseResult)));
+            var directory = server.RegisterForDispose(
+                ScoreDirectory.CreateAndLock(options.GetScoreDirectory(parseResult))
+            );
             store = new FileScoreStore(directory, TimeProvider.System);
         }
         else
         {
-            var board = await server.OpenReplicaAsync<Scoreboard>(ScoresTopic, stop);
+            var board = await server.OpenReplicaAsync<Scoreboard>(ScoresTopicName, stop);
             store = new ReplicatedScoreStore(board, pullInterval: null, TimeProvider.System);
             if (parseResult.GetValue(options.ScoreFilesDirectoryOption) is { } path)
             {
-                var exporter = await ScoreExporter.ImportChangedFilesAsync(
-                    server.RegisterForDispose(ScoreDirectory.Open(path)),
+                var exporter = await ScoreFileSynchronizer.CreateAndImportChangesAsync(
+                    server.RegisterForDispose(ScoreDirectory.CreateAndLock(path)),
                     board,
                     stop
                 );
-                loops.Add(exporter.RunAsync);
+                loops.Add(exporter.RunExportLoopAsync);
             }
         }
 
@@ -194,10 +196,10 @@ internal static class ServerCliCommands
             .ForDatabase(scoreService)
             .ToDictionary(entry => entry.Key, entry => requests.WrapHandler(entry.Value));
         loops.AddRange(SetUpElectionAndClockSync(options, parseResult, server, methods, () => requests.Count));
-        return new TierHandlers(new RpcRouter(methods).HandleAsync, loops);
+        return new TierHandlerAndLoops(new RpcRouter(methods).HandleAsync, loops);
     }
 
-    private static async Task<TierHandlers> CreateFrontEndHandlersAsync(
+    private static async Task<TierHandlerAndLoops> CreateFrontEndHandlersAsync(
         OlympicsCliOptions options,
         ParseResult parseResult,
         int frontEndId,
@@ -211,7 +213,7 @@ internal static class ServerCliCommands
                 new DatabaseClient($"{options.GetDatabaseAddress(parseResult)}", OlympicsCliOptions.ScoreUpdateSecret)
             )
             : new ReplicatedScoreStore(
-                await server.OpenReplicaAsync<Scoreboard>(ScoresTopic, stop),
+                await server.OpenReplicaAsync<Scoreboard>(ScoresTopicName, stop),
                 parseResult.GetValue(options.ScorePullIntervalOption),
                 TimeProvider.System
             );
@@ -223,9 +225,9 @@ internal static class ServerCliCommands
             group,
             options.OrdersRaffleByClusterLog(parseResult)
         );
-        var pushNotifier = new PushNotifier(registry, store, () => multicast.FrontEndAddresses, server.PeerClient);
+        var pushNotifier = new PushNotifier(registry, store, () => multicast.LiveFrontEndAddresses, server.RpcClient);
         var methods = TierEndpoints.ForFrontEnd(scoreService, server.Clock, registry, pushNotifier, multicast);
-        new ForeignFrontEndEndpoints(group, multicast, scoreService).MapEndpoints(methods);
+        new ForeignMemberMulticastEndpoints(group, multicast, scoreService).MapEndpoints(methods);
         var ringLoops = SetUpElectionAndClockSync(options, parseResult, server, methods, () =>
             registry.Read(state => state.Servers.GetValueOrDefault(registry.SelfAddress)?.ClientCount ?? 0)
         );
@@ -234,22 +236,27 @@ internal static class ServerCliCommands
         // Only the program that started all of them can end and start them; who sits before another machine may not.
         var isLocalChildProcess =
             IPAddress.IsLoopback(options.GetFrontEndAddress(parseResult, frontEndId).Address)
-            && parseResult.Tokens.Any(token => token.Value == ParentWatcher.ChildCommandLineArgument);
+            && parseResult.Tokens.Any(token => token.Value == ParentWatcher.ExitOnStdinCloseArgument);
         var scoreboardEndpoints = new ScoreboardEndpoints(
             store,
             registry,
             multicast,
             TimeProvider.System,
             isLocalChildProcess
-                ? (action, address) => server.Print(LocalServerController.FormatCommand(action, address))
+                ? (action, address) => server.PrintLine(LocalServerController.FormatCommand(action, address))
                 : null
         );
-        return new TierHandlers(
+        return new TierHandlerAndLoops(
             context =>
                 context.WebSockets.IsWebSocketRequest
-                    ? multicast.AcceptWebSocketLinkAsync(context)
+                    ? multicast.AcceptAndReadWebSocketAsync(context)
                     : (scoreboardEndpoints.FindHandler(context.Request) ?? router.HandleAsync)(context),
-            [.. ringLoops, multicast.RunAsync, multicast.ReportRequestCountsToClusterAsync, pushNotifier.RunAsync]
+            [
+                .. ringLoops,
+                multicast.JoinGroupAndRunAsync,
+                multicast.ReportRequestCountsToClusterAsync,
+                pushNotifier.RunAsync,
+            ]
         );
     }
 
@@ -262,16 +269,16 @@ internal static class ServerCliCommands
         Func<int> load
     )
     {
-        var ring = new ElectionRingMember(
+        var ring = new ElectionAndClockSyncHost(
             server.Registry,
             options.GetElectionAndClockSettings(parseResult),
             load,
             server.Clock,
-            server.PeerClient,
-            server.Print
+            server.RpcClient,
+            server.PrintLine
         );
         ring.MapEndpoints(methods);
-        List<Func<CancellationToken, Task>> loops = [ring.ForwardElectionMessagesAsync];
+        List<Func<CancellationToken, Task>> loops = [ring.RunElectionMessageLoopAsync];
         if (parseResult.GetValue(options.EnableElectionsOption))
         {
             loops.Add(ring.RunPeriodicElectionsAsync);
@@ -279,13 +286,13 @@ internal static class ServerCliCommands
 
         if (parseResult.GetValue(options.EnableClockSyncOption))
         {
-            loops.Add(ring.SynchronizeClocksAsync);
+            loops.Add(ring.RunPeriodicClockSyncAsync);
         }
 
         return loops;
     }
 
-    private static CliCommand Create(
+    private static CliCommand CreateServerCommand(
         string name,
         string description,
         string example,
@@ -295,7 +302,7 @@ internal static class ServerCliCommands
         var options = new OlympicsCliOptions();
         var command = new CliCommand(name, description, example);
         options.AddTo(command);
-        command.SetServerAction(
+        command.SetRunUntilShutdownAction(
             (parseResult, stop) =>
             {
                 options.Validate(parseResult);
@@ -308,12 +315,12 @@ internal static class ServerCliCommands
     /// <summary>
     /// Draws a winner every few seconds from the list of any front-end: all have the same. One dispatcher does.
     /// </summary>
-    private static async Task RunRaffleAsync(OlympicsServer server, CancellationToken stop)
+    private static async Task RunPeriodicRaffleDrawsAsync(OlympicsServer server, CancellationToken stop)
     {
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
         while (await timer.WaitForNextTickAsync(stop))
         {
-            var frontEnds = server.Registry.FrontEnds;
+            var frontEnds = server.Registry.LiveFrontEnds;
             if (
                 frontEnds.Count == 0
                 || server.Registry.Read(state => state.ActiveDispatcher) != server.Registry.SelfAddress
@@ -324,12 +331,12 @@ internal static class ServerCliCommands
 
             var frontEnd = frontEnds[Random.Shared.Next(frontEnds.Count)].Address;
             var fraction = Random.Shared.NextDouble().ToString(CultureInfo.InvariantCulture);
-            var response = await server.PeerClient.CallAsync(frontEnd, $"chooseRaffleWinner/{fraction}", stop);
+            var response = await server.RpcClient.CallAsync(frontEnd, $"chooseRaffleWinner/{fraction}", stop);
             if (response?["winner"] is { } winner)
             {
-                server.Print($"Winner of Raffle is {winner}");
+                server.PrintLine($"Winner of Raffle is {winner}");
                 await Task.WhenAll(
-                    frontEnds.Select(target => server.PeerClient.CallAsync(target.Address, "clearReqQueue", stop))
+                    frontEnds.Select(target => server.RpcClient.CallAsync(target.Address, "clearReqQueue", stop))
                 );
             }
         }

@@ -4,26 +4,26 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Core;
 
 /// <summary>A message that a front end sends to every other one, over FIFO channels.</summary>
-[JsonDerivedType(typeof(Request), "request")]
+[JsonDerivedType(typeof(ClientRequestBatch), "request")]
 [JsonDerivedType(typeof(Ack), "ack")]
-[JsonDerivedType(typeof(Flushed), "flushed")]
-[JsonDerivedType(typeof(Closed), "closed")]
+[JsonDerivedType(typeof(FailedMemberFlushed), "flushed")]
+[JsonDerivedType(typeof(NoMoreRequestsInView), "closed")]
 internal abstract record GroupMessage
 {
     /// <summary>Multicasts client requests with consecutive times, or relays those of a failed front end.</summary>
-    public sealed record Request(LamportTimestamp First, int Count = 1) : GroupMessage
+    public sealed record ClientRequestBatch(LamportTimestamp First, int Count = 1) : GroupMessage
     {
         public IEnumerable<LamportTimestamp> GetTimestamps() =>
             Enumerable.Range(0, Count).Select(index => First with { Time = First.Time + index });
     }
 
-    /// <summary>Acknowledges all client requests in a <see cref="Request"/>.</summary>
+    /// <summary>Acknowledges all client requests in a <see cref="ClientRequestBatch"/>.</summary>
     /// <param name="Clock">The sender's logical clock.</param>
-    public sealed record Ack(long Clock, Request Acknowledged) : GroupMessage;
+    public sealed record Ack(long Clock, ClientRequestBatch Acknowledged) : GroupMessage;
 
     /// <summary>The sender has relayed all undelivered requests that it has from a failed front end.</summary>
-    public sealed record Flushed(int FailedMember) : GroupMessage;
+    public sealed record FailedMemberFlushed(int FailedMember) : GroupMessage;
 
     /// <summary>The sender multicasts no more requests in this view.</summary>
-    public sealed record Closed : GroupMessage;
+    public sealed record NoMoreRequestsInView : GroupMessage;
 }

@@ -3,20 +3,20 @@ using Ordo.Systems.Core;
 namespace Ordo.Olympics.Core;
 
 /// <summary>One front end's part in the total order of all requests, while front ends join and fail.</summary>
-/// <remarks>Each view of the group has its own <see cref="ViewMulticast"/>. Views are delivered in order.</remarks>
+/// <remarks>Each view of the group has its own <see cref="SingleViewMulticast"/>. Views are delivered in order.</remarks>
 /// <param name="self">The number of this front end.</param>
 /// <param name="incarnation">A number that identifies this front end from its join until its removal.</param>
 internal sealed class GroupMulticast(int self, long incarnation)
 {
     /// <summary>Each view has its own range of logical times, so that no timestamp is ever repeated.</summary>
-    public const long TimesPerView = 1_000_000_000_000;
+    public const long LogicalTimesPerView = 1_000_000_000_000;
 
     /// <summary>Limits the messages that wait for their view, which usually arrives within milliseconds.</summary>
-    private const int MaxEarlyMessages = 100_000;
+    private const int MaxFutureViewMessages = 100_000;
 
-    private readonly SortedDictionary<long, (GroupView View, ViewMulticast Multicast)> _views = [];
-    private readonly List<(long From, long View, GroupMessage Message)> _earlyMessages = [];
-    private MulticastGroup _group = new();
+    private readonly SortedDictionary<long, (GroupView View, SingleViewMulticast Multicast)> _views = [];
+    private readonly List<(long From, long View, GroupMessage Message)> _futureViewMessages = [];
+    private MulticastGroup _groupMembership = new();
 
     /// <summary>The messages to send to every other front end, in order. The caller clears the list.</summary>
     public List<(long View, GroupMessage Message)> Outbox { get; } = [];
@@ -46,7 +46,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
             .FirstOrDefault();
 
     /// <summary>Returns the value of the logical clocks at the start of a view.</summary>
-    public static long GetViewStartLogicalTime(long view) => view * TimesPerView;
+    public static long GetViewStartLogicalTime(long view) => view * LogicalTimesPerView;
 
     /// <summary>
     /// Multicasts client requests. Returns the first timestamp, or null if this front end is not in the group yet.
@@ -63,14 +63,14 @@ internal sealed class GroupMulticast(int self, long incarnation)
     /// <param name="from">The run of the sender.</param>
     public void Receive(long from, long view, GroupMessage message)
     {
-        if (view > _group.ViewCount && _earlyMessages.Count < MaxEarlyMessages)
+        if (view > _groupMembership.ViewCount && _futureViewMessages.Count < MaxFutureViewMessages)
         {
-            _earlyMessages.Add((from, view, message));
+            _futureViewMessages.Add((from, view, message));
         }
         else if (
             _views.TryGetValue(view, out var entry)
             && entry.View.Members.FirstOrDefault(member => member.Value == from) is { Value: > 0 } sender
-            && _group.IsLive(sender)
+            && _groupMembership.IsLiveMember(sender)
         )
         {
             entry.Multicast.Receive(sender.Key, message);
@@ -81,7 +81,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
     /// <summary>Catches up with the current state of the group. Intermediate states may be skipped.</summary>
     public void UpdateMembership(MulticastGroup group)
     {
-        _group = group;
+        _groupMembership = group;
         foreach (
             var view in group.Views.Where(view =>
                 view.Members.GetValueOrDefault(self) == incarnation && !_views.ContainsKey(view.Number)
@@ -90,7 +90,7 @@ internal sealed class GroupMulticast(int self, long incarnation)
         {
             _views[view.Number] = (
                 view,
-                new ViewMulticast([.. view.Members.Keys], self, GetViewStartLogicalTime(view.Number))
+                new SingleViewMulticast([.. view.Members.Keys], self, GetViewStartLogicalTime(view.Number))
             );
         }
 
@@ -98,13 +98,13 @@ internal sealed class GroupMulticast(int self, long incarnation)
         {
             if (group.Views.All(open => open.Number != number))
             {
-                multicast.CompleteView();
+                multicast.DeliverRemainingRequests();
                 CollectOutput();
                 _views.Remove(number);
                 continue;
             }
 
-            foreach (var failed in view.Members.Where(member => !group.IsLive(member)))
+            foreach (var failed in view.Members.Where(member => !group.IsLiveMember(member)))
             {
                 multicast.OnMemberFailed(failed.Key);
             }
@@ -118,8 +118,8 @@ internal sealed class GroupMulticast(int self, long incarnation)
         Raffle ??= _views.Count > 0 && _views.First().Key == group.Views[0].Number ? group.BaseRaffle : null;
         Raffle = Raffle?.RemoveEntriesThrough(group.LastDrawnEntry);
         CollectOutput();
-        var early = _earlyMessages.ToList();
-        _earlyMessages.Clear();
+        var early = _futureViewMessages.ToList();
+        _futureViewMessages.Clear();
         early.ForEach(message => Receive(message.From, message.View, message.Message));
     }
 

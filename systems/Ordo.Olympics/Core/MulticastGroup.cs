@@ -13,29 +13,32 @@ internal sealed record ForeignMember(int Pid, long Incarnation, string Address, 
 
 /// <summary>A command that changes the group.</summary>
 [JsonDerivedType(typeof(Join), "join")]
-[JsonDerivedType(typeof(Leave), "leave")]
+[JsonDerivedType(typeof(RemoveMember), "leave")]
 [JsonDerivedType(typeof(CompleteView), "complete-view")]
-[JsonDerivedType(typeof(RecordRequests), "record-requests")]
-[JsonDerivedType(typeof(DrawWinner), "draw")]
+[JsonDerivedType(typeof(RecordRequestCount), "record-requests")]
+[JsonDerivedType(typeof(RecordRaffleWinner), "draw")]
 internal abstract record GroupChange
 {
     /// <summary>Adds a front end and starts a new view. An earlier run with the same number is removed.</summary>
     public sealed record Join(int Pid, long Incarnation, string Address, bool IsForeign = false) : GroupChange;
 
     /// <summary>Removes a front end that seems to have failed. If it is alive, it joins again as a new run.</summary>
-    public sealed record Leave(long Incarnation) : GroupChange;
+    public sealed record RemoveMember(long Incarnation) : GroupChange;
 
     /// <summary>All requests of a view are delivered.</summary>
     public sealed record CompleteView(long View, Raffle Raffle) : GroupChange;
 
     /// <summary>A front-end has taken requests, which are ordered by this.</summary>
-    public sealed record RecordRequests(int Pid, int RequestCount) : GroupChange;
+    public sealed record RecordRequestCount(int Pid, int RequestCount) : GroupChange;
 
     /// <summary>The raffle has a winner; those entered until then do not take part again.</summary>
     /// <param name="LastMulticastEntry">The last entry in the order of the front-ends.</param>
     /// <param name="LastLogEntry">The last entry in that of the cluster.</param>
-    public sealed record DrawWinner(LamportTimestamp LastMulticastEntry, LamportTimestamp LastLogEntry, string Winner)
-        : GroupChange;
+    public sealed record RecordRaffleWinner(
+        LamportTimestamp LastMulticastEntry,
+        LamportTimestamp LastLogEntry,
+        string Winner
+    ) : GroupChange;
 }
 
 /// <summary>
@@ -104,7 +107,7 @@ internal class MulticastGroup
                 Views.Add(new GroupView(++ViewCount, new Dictionary<int, long>(LiveMembers)));
                 ForeignMember = isForeign ? new ForeignMember(pid, incarnation, address, ViewCount) : null;
                 break;
-            case GroupChange.Leave(var incarnation) when LiveMembers.ContainsValue(incarnation):
+            case GroupChange.RemoveMember(var incarnation) when LiveMembers.ContainsValue(incarnation):
                 RemoveForeignMember();
                 foreach (var (pid, _) in LiveMembers.Where(member => member.Value == incarnation).ToList())
                 {
@@ -117,14 +120,14 @@ internal class MulticastGroup
                 Views.RemoveAt(0);
                 BaseRaffle = raffle;
                 break;
-            case GroupChange.RecordRequests(var pid, var requests):
+            case GroupChange.RecordRequestCount(var pid, var requests):
                 var previousCount = LogRaffle.RequestCount;
                 LogRaffle = LogRaffle.AddRequests(requests, index => new LamportTimestamp(
                     previousCount + index + 1,
                     pid
                 ));
                 break;
-            case GroupChange.DrawWinner(var lastMulticastEntry, var lastLogEntry, var winner):
+            case GroupChange.RecordRaffleWinner(var lastMulticastEntry, var lastLogEntry, var winner):
                 LastDrawnEntry = lastMulticastEntry.CompareTo(LastDrawnEntry) > 0 ? lastMulticastEntry : LastDrawnEntry;
                 LogRaffle = LogRaffle.RemoveEntriesThrough(lastLogEntry);
                 Winners.Add(winner);
@@ -132,12 +135,12 @@ internal class MulticastGroup
                 break;
         }
 
-        Views.RemoveAll(view => !view.Members.Any(IsLive)); // What only they had delivered is gone with them.
+        Views.RemoveAll(view => !view.Members.Any(IsLiveMember)); // What only they had delivered is gone with them.
         Addresses.Keys.Except(LiveMembers.Values).ToList().ForEach(incarnation => Addresses.Remove(incarnation));
         return true;
     }
 
-    public bool IsLive(KeyValuePair<int, long> member) =>
+    public bool IsLiveMember(KeyValuePair<int, long> member) =>
         LiveMembers.TryGetValue(member.Key, out var incarnation) && incarnation == member.Value;
 
     private void RemoveForeignMember()

@@ -13,7 +13,7 @@ internal sealed record Raffle(
     IReadOnlyList<int> RecentSenders
 )
 {
-    private const int EntryInterval = 100;
+    private const int RequestsPerEntry = 100;
     private const int MaxEntries = 10_000; // Where nobody draws; a draw every five seconds finds two thousand at full load.
     private const int MaxRecentSenders = 40;
 
@@ -33,9 +33,9 @@ internal sealed record Raffle(
     {
         var entries = Entries;
         for (
-            var index = EntryInterval - 1 - (int)(RequestCount % EntryInterval);
+            var index = RequestsPerEntry - 1 - (int)(RequestCount % RequestsPerEntry);
             index < requests;
-            index += EntryInterval
+            index += RequestsPerEntry
         )
         {
             entries = entries.Add(getTimestamp(index));

@@ -32,13 +32,13 @@ internal sealed record ServerEntry(
 /// <summary>What can happen to the servers.</summary>
 [JsonDerivedType(typeof(Heartbeat), "heartbeat")]
 [JsonDerivedType(typeof(MarkUnresponsive), "mark-unresponsive")]
-[JsonDerivedType(typeof(AssignClient), "assign-client")]
+[JsonDerivedType(typeof(AssignClientToFrontEnd), "assign-client")]
 [JsonDerivedType(typeof(AdjustClientCount), "adjust-client-count")]
 [JsonDerivedType(typeof(AcquireElectionLock), "lock")]
 [JsonDerivedType(typeof(ReleaseElectionLock), "unlock")]
 [JsonDerivedType(typeof(SetLeader), "elect")]
-[JsonDerivedType(typeof(SetSubscription), "set-subscription")]
-[JsonDerivedType(typeof(SetStore), "set-store")]
+[JsonDerivedType(typeof(SetPushSubscription), "set-subscription")]
+[JsonDerivedType(typeof(SetScoreStoreKind), "set-store")]
 [JsonDerivedType(typeof(SetScoreDirectory), "set-score-directory")]
 internal abstract record RegistryChange
 {
@@ -50,7 +50,7 @@ internal abstract record RegistryChange
 
     /// <summary>A client comes, and gets the front-end with the fewest, the first where several have as few.</summary>
     /// <param name="Excluded">Those that were tried, and do not answer.</param>
-    public sealed record AssignClient(params IReadOnlyList<string> Excluded) : RegistryChange;
+    public sealed record AssignClientToFrontEnd(params IReadOnlyList<string> Excluded) : RegistryChange;
 
     /// <summary>A client of one front-end has come or gone.</summary>
     public sealed record AdjustClientCount(string Address, int Delta) : RegistryChange;
@@ -66,10 +66,11 @@ internal abstract record RegistryChange
 
     /// <summary>A client wants to hear of an event from a front-end, or nothing more where that is null.</summary>
     /// <param name="Client">Where it listens.</param>
-    public sealed record SetSubscription(string Client, string Event, PushSubscription? Subscription) : RegistryChange;
+    public sealed record SetPushSubscription(string Client, string Event, PushSubscription? Subscription)
+        : RegistryChange;
 
     /// <summary>Sets the store if it is still the expected one. The result is the store in use afterward.</summary>
-    public sealed record SetStore(string Store, string? Expected) : RegistryChange;
+    public sealed record SetScoreStoreKind(string Store, string? Expected) : RegistryChange;
 
     /// <summary>The database starts with score files in this directory, or with none.</summary>
     public sealed record SetScoreDirectory(string? Path) : RegistryChange;
@@ -140,7 +141,7 @@ internal class RegistryState
                 when Servers.GetValueOrDefault(address) is { } server && server.HeartbeatCount == heartbeats:
                 Servers[address] = server with { IsUnresponsive = true, ClientCount = 0 };
                 return address;
-            case RegistryChange.AssignClient(var excluded):
+            case RegistryChange.AssignClientToFrontEnd(var excluded):
                 var leastLoaded = Ring.Where(server =>
                         server.Tier == ServerTier.FrontEnd && !excluded.Contains(server.Address)
                     )
@@ -158,9 +159,9 @@ internal class RegistryState
             case RegistryChange.SetLeader(var leader)
                 when Servers.TryGetValue(leader, out var elected) && !elected.IsUnresponsive:
                 return Leader = leader;
-            case RegistryChange.SetSubscription(var client, var eventName, var subscription):
+            case RegistryChange.SetPushSubscription(var client, var eventName, var subscription):
                 return UpdateSubscription(client, eventName, subscription);
-            case RegistryChange.SetStore(var store, var expected):
+            case RegistryChange.SetScoreStoreKind(var store, var expected):
                 Store = Store == expected ? store : Store;
                 return Store;
             case RegistryChange.SetScoreDirectory(var path):
@@ -205,17 +206,17 @@ internal sealed class FailureDetector
     private const int HeartbeatTimeoutSeconds = 3; // Seconds.
     private const int ElectionTimeoutSeconds = 10;
 
-    private readonly Dictionary<string, (long Heartbeats, int Seconds)> _lastHeartbeats = [];
-    private (long Election, int Seconds) _election;
+    private readonly Dictionary<string, (long Heartbeats, int Seconds)> _heartbeatProgressByAddress = [];
+    private (long Election, int Seconds) _electionNumberAndAge;
 
     /// <summary>Gives what the others are to learn. It is called every second in which the cluster answers.</summary>
-    public IReadOnlyList<RegistryChange> Tick(RegistryState state)
+    public IReadOnlyList<RegistryChange> TickAndDetectTimeouts(RegistryState state)
     {
         var changes = new List<RegistryChange>();
         foreach (var server in state.Servers.Values.Where(server => !server.IsUnresponsive))
         {
-            var (heartbeats, seconds) = _lastHeartbeats.GetValueOrDefault(server.Address);
-            _lastHeartbeats[server.Address] = (
+            var (heartbeats, seconds) = _heartbeatProgressByAddress.GetValueOrDefault(server.Address);
+            _heartbeatProgressByAddress[server.Address] = (
                 server.HeartbeatCount,
                 heartbeats == server.HeartbeatCount ? ++seconds : seconds = 0
             );
@@ -225,11 +226,11 @@ internal sealed class FailureDetector
             }
         }
 
-        _election =
-            state.IsElecting && _election.Election == state.ElectionCount
-                ? (state.ElectionCount, _election.Seconds + 1)
+        _electionNumberAndAge =
+            state.IsElecting && _electionNumberAndAge.Election == state.ElectionCount
+                ? (state.ElectionCount, _electionNumberAndAge.Seconds + 1)
                 : (state.ElectionCount, 0);
-        if (_election.Seconds >= ElectionTimeoutSeconds)
+        if (_electionNumberAndAge.Seconds >= ElectionTimeoutSeconds)
         {
             changes.Add(new RegistryChange.ReleaseElectionLock(state.ElectionCount));
         }

@@ -12,7 +12,7 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
 {
     private const double TimeoutSeconds = 10;
 
-    private readonly PeerClient _peerClient = new(TimeoutSeconds);
+    private readonly HttpRpcClient _peerClient = new(TimeoutSeconds);
 
     public async ValueTask<IReadOnlyDictionary<string, ScoreCell>?> ReadRowAsync(string row)
     {
@@ -61,7 +61,9 @@ internal sealed class DatabaseClient(string database, string secret) : IScoreSto
             throw new RequestFailedException($"The database at {database} did not respond. {advice}");
         }
 
-        return PeerClient.IsSuccess(response) ? response : throw new RequestFailedException($"{response["message"]}");
+        return HttpRpcClient.IsSuccessResponse(response)
+            ? response
+            : throw new RequestFailedException($"{response["message"]}");
     }
 
     private RequestFailedException CreateInvalidResponseError() =>

@@ -13,7 +13,7 @@ namespace Ordo.Olympics.Scores;
 internal sealed class FileScoreStore : IScoreStore
 {
     private readonly ScoreDirectory _directory;
-    private readonly Dictionary<string, FileState> _fileStatesByRow;
+    private readonly Dictionary<string, ScoreFileState> _fileStatesByRow;
 
     /// <summary>The stored changes, for the page and for push clients. Its lock is never held during I/O.</summary>
     private readonly Scoreboard _scoreboard;
@@ -26,7 +26,7 @@ internal sealed class FileScoreStore : IScoreStore
         _directory = directory;
         _fileStatesByRow = ScoreFile.All.ToDictionary(
             file => file.RowName,
-            file => new FileState(file) { Row = directory.LoadRow(file) }
+            file => new ScoreFileState(file) { Row = directory.LoadRow(file) }
         );
 
         // Front ends remember the number of the last update that they pushed, so numbers must grow across restarts.
@@ -80,7 +80,7 @@ internal sealed class FileScoreStore : IScoreStore
     }
 
     /// <summary>The caller holds the table's write lock.</summary>
-    private void FlushPendingWrites(FileState fileState)
+    private void FlushPendingWrites(ScoreFileState fileState)
     {
         var batch = new List<(ScoreChange Change, TaskCompletionSource Stored)>();
         var row = fileState.Row;
@@ -110,7 +110,7 @@ internal sealed class FileScoreStore : IScoreStore
         batch.ForEach(write => write.Stored.SetResult());
     }
 
-    private sealed class FileState(ScoreFile file)
+    private sealed class ScoreFileState(ScoreFile file)
     {
         private volatile IReadOnlyDictionary<string, ScoreCell>? _row;
 

@@ -13,7 +13,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
 
     /// <summary>Locks a directory, which is created if it is missing.</summary>
     /// <exception cref="CommandException">The directory is in use or inaccessible.</exception>
-    public static ScoreDirectory Open(string path)
+    public static ScoreDirectory CreateAndLock(string path)
     {
         try
         {
@@ -34,7 +34,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
     /// <summary>Returns the row that a score file holds, or null if the file does not exist.</summary>
     /// <exception cref="CommandException">The file is invalid or cannot be read.</exception>
     public IReadOnlyDictionary<string, ScoreCell>? LoadRow(ScoreFile file) =>
-        ReadFile(file.FileName) is { } content ? file.Parse(content, GetPath(file.FileName)) : null;
+        ReadFile(file.FileName) is { } content ? file.Parse(content, GetFilePath(file.FileName)) : null;
 
     /// <summary>Returns the content of a file, or null if it does not exist.</summary>
     /// <exception cref="CommandException">The file cannot be read.</exception>
@@ -54,7 +54,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
         }
         catch (IOException error)
         {
-            throw new CommandException($"Cannot read {GetPath(name)}: {error.Message}");
+            throw new CommandException($"Cannot read {GetFilePath(name)}: {error.Message}");
         }
     }
 
@@ -74,7 +74,7 @@ internal sealed class ScoreDirectory(IDisk disk) : IDisposable
     }
 
     /// <summary>Returns the path of a file, for error messages.</summary>
-    public string GetPath(string name) => Path.Combine($"{disk}", name);
+    public string GetFilePath(string name) => Path.Combine($"{disk}", name);
 
     public void Dispose() => _directoryLock.Dispose();
 }

@@ -79,8 +79,8 @@ internal sealed class ScoreService(IScoreStore store, string secret, TimeProvide
         await AuthenticateAsync(providedSecret);
         var scores = new Dictionary<string, ScoreCell>
         {
-            ["Gaul"] = new(PathArguments.ParseInteger(gaul, MaxScore), timestamp),
-            ["Rome"] = new(PathArguments.ParseInteger(rome, MaxScore), timestamp),
+            ["Gaul"] = new(UrlPathArguments.ParseInteger(gaul, MaxScore), timestamp),
+            ["Rome"] = new(UrlPathArguments.ParseInteger(rome, MaxScore), timestamp),
         };
         await store.WriteAsync(new ScoreChange(EnsureValidSportEvent(eventName), scores));
         return [];

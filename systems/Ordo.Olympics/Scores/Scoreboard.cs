@@ -71,7 +71,7 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
     public bool Apply(ScoreChange command)
     {
         var row = Rows.GetValueOrDefault(command.Row);
-        if (command.Kind == ScoreChangeKind.Import && !AreEqual(row, command.Expected))
+        if (command.Kind == ScoreChangeKind.Import && !AreRowsEqual(row, command.Expected))
         {
             return false;
         }
@@ -92,7 +92,7 @@ internal sealed class Scoreboard : IReplicatedState<ScoreChange, bool>
         return true;
     }
 
-    private static bool AreEqual(
+    private static bool AreRowsEqual(
         IReadOnlyDictionary<string, ScoreCell>? row,
         IReadOnlyDictionary<string, ScoreCell>? other
     ) => row is null || other is null ? row == other : row.ToHashSet().SetEquals(other);

@@ -16,7 +16,7 @@ internal sealed class LocalServerController(IReadOnlyList<string> addresses)
     public static string FormatCommand(string action, string address) => $"{CommandPrefix} {action} {address}";
 
     /// <summary>Does what a line asks for, if it does.</summary>
-    public void HandleOutputLine(string line, ServerProcessGroup servers)
+    public void ExecuteCommandInOutputLine(string line, ServerProcessGroup servers)
     {
         if (
             line.StartsWith(CommandPrefix, StringComparison.Ordinal)
@@ -24,7 +24,7 @@ internal sealed class LocalServerController(IReadOnlyList<string> addresses)
             && addresses.ToList().IndexOf(address) is >= 0 and var index
         )
         {
-            (action == "kill" ? (Action<int>)servers.KillServer : servers.RestartServer)(index);
+            (action == "kill" ? (Action<int>)servers.KillServer : servers.RestartServerIfExited)(index);
         }
     }
 }

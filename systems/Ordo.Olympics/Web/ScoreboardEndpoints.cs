@@ -33,14 +33,14 @@ internal sealed class ScoreboardEndpoints(
 
     private readonly Lock _lock = new();
     private string _statusJson = "";
-    private string _statusVersion = "";
-    private long _refreshedAt;
-    private Task _refreshTask = Task.CompletedTask;
+    private string _statusHash = "";
+    private long _statusRefreshedAt;
+    private Task _scoreboardRefreshTask = Task.CompletedTask;
     private volatile Scoreboard _scoreboard = new();
     private volatile string? _scoreStoreErrorMessage;
 
     /// <summary>Returns whether a request is for one of the static files of the pages.</summary>
-    public static bool IsPageFile(HttpRequest request) =>
+    public static bool IsStaticFileRequest(HttpRequest request) =>
         request.Path.Value is "/" or "/cacofonix" || StaticFileHandlers.ContainsKey(request.Path.Value ?? "");
 
     /// <summary>What answers a request of a browser; null where it is none.</summary>
@@ -59,12 +59,12 @@ internal sealed class ScoreboardEndpoints(
     {
         var clientVersion = context.Request.Path.Value!["/watch/".Length..];
         var start = time.GetTimestamp();
-        while (GetStatus().Version == clientVersion && time.GetElapsedTime(start) < LongPollTimeout)
+        while (GetOrRefreshStatus().Version == clientVersion && time.GetElapsedTime(start) < LongPollTimeout)
         {
             await Task.Delay(RefreshInterval, time, context.RequestAborted);
         }
 
-        var (version, statusJson) = GetStatus();
+        var (version, statusJson) = GetOrRefreshStatus();
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers.AccessControlAllowOrigin = "*";
         await Results
@@ -92,24 +92,24 @@ internal sealed class ScoreboardEndpoints(
         await context.Response.CompleteAsync();
     }
 
-    private (string Version, string StatusJson) GetStatus()
+    private (string Version, string StatusJson) GetOrRefreshStatus()
     {
         lock (_lock)
         {
-            if (_refreshedAt == 0 || time.GetElapsedTime(_refreshedAt) >= RefreshInterval)
+            if (_statusRefreshedAt == 0 || time.GetElapsedTime(_statusRefreshedAt) >= RefreshInterval)
             {
                 // The page must get its response even while the database hangs, so nothing waits for this.
-                if (_refreshTask.IsCompleted)
+                if (_scoreboardRefreshTask.IsCompleted)
                 {
-                    _refreshTask = RefreshBoardAsync();
+                    _scoreboardRefreshTask = RefreshBoardAsync();
                 }
 
                 _statusJson = JsonSerializer.Serialize(BuildStatus(), JsonSerializerOptions.Web);
-                _statusVersion = $"{_statusJson.GetHashCode(StringComparison.Ordinal):x8}";
-                _refreshedAt = time.GetTimestamp();
+                _statusHash = $"{_statusJson.GetHashCode(StringComparison.Ordinal):x8}";
+                _statusRefreshedAt = time.GetTimestamp();
             }
 
-            return (_statusVersion, _statusJson);
+            return (_statusHash, _statusJson);
         }
     }
 
@@ -128,7 +128,7 @@ internal sealed class ScoreboardEndpoints(
 
     private object BuildStatus()
     {
-        var (logRaffle, winners) = multicast.ClusterLogRaffle;
+        var (logRaffle, winners) = multicast.ClusterLogRaffleAndWinners;
         var multicastRaffle = multicast.Raffle;
         var board = _scoreboard;
         var (rows, lastChange) = (board.Rows, board.LastChange);

@@ -17,7 +17,7 @@ namespace Ordo.Systems.Core;
 /// sender, and a message counts as its sender's own acknowledgment.
 /// </para>
 /// <para>
-/// The caller sends what <see cref="Multicast"/> and <see cref="ReceiveMessage"/> return to every other member, over
+/// The caller sends what <see cref="StampAndEnqueueOwnMessage"/> and <see cref="ReceiveMessage"/> return to every other member, over
 /// channels that neither reorder nor skip anything. Duplicates are harmless. After a channel may have lost something,
 /// the caller first sends <see cref="GetRetransmissions"/> on it. A caller that restarts must store <see cref="GetState"/>
 /// before it sends, atomically with the effects of the messages that it has delivered.
@@ -30,8 +30,8 @@ namespace Ordo.Systems.Core;
 /// <typeparam name="T">The application's payload.</typeparam>
 public sealed class TotallyOrderedMulticast<T>
 {
-    private readonly int _self;
-    private readonly SortedSet<int> _members;
+    private readonly int _selfId;
+    private readonly SortedSet<int> _memberIds;
     private readonly SortedSet<MulticastMessage<T>> _holdBackQueue = new(
         Comparer<MulticastMessage<T>>.Create((left, right) => left.Timestamp.CompareTo(right.Timestamp))
     );
@@ -45,9 +45,9 @@ public sealed class TotallyOrderedMulticast<T>
     /// <param name="state">What <see cref="GetState"/> returned before the restart, or null for a new member.</param>
     public TotallyOrderedMulticast(IEnumerable<int> members, int self, MulticastState<T>? state = null)
     {
-        _self = self;
-        _members = [.. members];
-        if (!_members.Contains(self))
+        _selfId = self;
+        _memberIds = [.. members];
+        if (!_memberIds.Contains(self))
         {
             throw new ArgumentException($"Member {self} is not in the list of members.", nameof(members));
         }
@@ -71,10 +71,10 @@ public sealed class TotallyOrderedMulticast<T>
 
     /// <summary>Stamps a new message and queues it here.</summary>
     /// <returns>The message to send to every other member.</returns>
-    public MulticastMessage<T> Multicast(T payload)
+    public MulticastMessage<T> StampAndEnqueueOwnMessage(T payload)
     {
         LamportClock++;
-        var message = new MulticastMessage<T>(new LamportTimestamp(LamportClock, _self), payload);
+        var message = new MulticastMessage<T>(new LamportTimestamp(LamportClock, _selfId), payload);
         AddToHoldBackQueue(message);
         return message;
     }
@@ -84,20 +84,20 @@ public sealed class TotallyOrderedMulticast<T>
     /// <returns>The acknowledgment to send to every other member.</returns>
     public MulticastAck ReceiveMessage(MulticastMessage<T> message)
     {
-        if (!HasAcknowledged(_self, message.Timestamp))
+        if (!HasAcknowledged(_selfId, message.Timestamp))
         {
             AdvanceClock(message.Timestamp.Time);
             AddToHoldBackQueue(message);
         }
 
-        return new MulticastAck(_self, LamportClock, message.Timestamp);
+        return new MulticastAck(_selfId, LamportClock, message.Timestamp);
     }
 
     /// <summary>Records another member's acknowledgment, which may arrive before the message itself.</summary>
     /// <remarks>The caller checks that it names only members, and that its clock is plausible.</remarks>
     public void ReceiveAck(MulticastAck ack)
     {
-        if (ack.Member != _self && !HasAcknowledged(ack.Member, ack.MessageTimestamp))
+        if (ack.Member != _selfId && !HasAcknowledged(ack.Member, ack.MessageTimestamp))
         {
             AdvanceClock(ack.LamportClock);
             RecordAck(ack.Member, ack.MessageTimestamp);
@@ -108,7 +108,7 @@ public sealed class TotallyOrderedMulticast<T>
     /// <returns>Whether a message was delivered. Call this after every input, until it returns false.</returns>
     public bool TryDeliver([NotNullWhen(true)] out MulticastMessage<T>? message)
     {
-        if (_holdBackQueue.Min is { } head && _members.All(member => HasAcknowledged(member, head.Timestamp)))
+        if (_holdBackQueue.Min is { } head && _memberIds.All(member => HasAcknowledged(member, head.Timestamp)))
         {
             _holdBackQueue.Remove(head);
             message = head;
@@ -128,7 +128,7 @@ public sealed class TotallyOrderedMulticast<T>
     /// This is not part of Lamport's algorithm. Before it calls <see cref="TryDeliver"/> again, the caller must make
     /// sure that all remaining members have received the same messages of the removed member.
     /// </remarks>
-    public void RemoveMember(int member) => _members.Remove(member);
+    public void RemoveMember(int member) => _memberIds.Remove(member);
 
     /// <summary>Returns everything from this member that another member may still lack.</summary>
     /// <remarks>
@@ -138,8 +138,8 @@ public sealed class TotallyOrderedMulticast<T>
     /// </remarks>
     public (IReadOnlyList<MulticastMessage<T>> Messages, IReadOnlyList<MulticastAck> Acks) GetRetransmissions()
     {
-        var messages = _holdBackQueue.Where(message => message.Timestamp.Sender == _self);
-        var acks = GetLatestAcks().Where(ack => ack.Member == _self && ack.MessageTimestamp.Sender != _self);
+        var messages = _holdBackQueue.Where(message => message.Timestamp.Sender == _selfId);
+        var acks = GetLatestAcks().Where(ack => ack.Member == _selfId && ack.MessageTimestamp.Sender != _selfId);
         return ([.. messages], [.. acks]);
     }
 
@@ -152,7 +152,7 @@ public sealed class TotallyOrderedMulticast<T>
     {
         _holdBackQueue.Add(message);
         RecordAck(message.Timestamp.Sender, message.Timestamp);
-        RecordAck(_self, message.Timestamp);
+        RecordAck(_selfId, message.Timestamp);
     }
 
     private void RecordAck(int member, LamportTimestamp message)

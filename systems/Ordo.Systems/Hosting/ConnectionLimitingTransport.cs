@@ -4,23 +4,25 @@ using Ordo.Shared;
 
 namespace Ordo.Systems.Hosting;
 
-/// <summary>Kestrel's socket transport, with every connection entered in a <see cref="ConnectionTable"/>.</summary>
+/// <summary>Kestrel's socket transport, with every connection entered in a <see cref="InboundConnectionLimiter"/>.</summary>
 /// <remarks>
 /// This is not a middleware, because Kestrel keeps accepting while middleware waits for a thread. A burst of
 /// connections could then exceed the limit.
 /// </remarks>
 internal sealed class ConnectionLimitingTransport(
     IConnectionListenerFactory sockets,
-    ConnectionTable.ServerConnections connections
+    InboundConnectionLimiter.ServerConnections connections
 ) : IConnectionListenerFactory
 {
     public async ValueTask<IConnectionListener> BindAsync(
         EndPoint endpoint,
         CancellationToken cancellationToken = default
-    ) => new Listener(await sockets.BindAsync(endpoint, cancellationToken), connections);
+    ) => new TrackingListener(await sockets.BindAsync(endpoint, cancellationToken), connections);
 
-    private sealed class Listener(IConnectionListener socket, ConnectionTable.ServerConnections connections)
-        : IConnectionListener
+    private sealed class TrackingListener(
+        IConnectionListener socket,
+        InboundConnectionLimiter.ServerConnections connections
+    ) : IConnectionListener
     {
         public EndPoint EndPoint => socket.EndPoint;
 
@@ -31,9 +33,9 @@ internal sealed class ConnectionLimitingTransport(
                 return null;
             }
 
-            var entry = connections.Add(() => AbortConnection(accepted));
+            var entry = connections.AddAndEvictIfFull(() => AbortConnection(accepted));
             accepted.Features.Set(entry);
-            return new Connection(accepted, entry);
+            return new TrackedConnection(accepted, entry);
         }
 
         public ValueTask UnbindAsync(CancellationToken cancellationToken = default) =>
@@ -45,7 +47,7 @@ internal sealed class ConnectionLimitingTransport(
             connection.Abort(new ConnectionAbortedException("The server has too many connections."));
     }
 
-    private sealed class Connection(ConnectionContext accepted, ConnectionTable.Entry entry)
+    private sealed class TrackedConnection(ConnectionContext accepted, InboundConnectionLimiter.Entry entry)
         : DelegatingConnection(accepted)
     {
         private readonly ConnectionContext _innerConnection = accepted;

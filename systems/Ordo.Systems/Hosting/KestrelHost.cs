@@ -37,20 +37,20 @@ public sealed class KestrelHost : IAsyncDisposable
     private readonly WebApplicationBuilder _builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
     private readonly Dictionary<IPEndPoint, string> _endpointDisplayNames = [];
     private readonly List<Action<WebApplication>> _routeMappers = [];
-    private readonly CancellationTokenSource _stopping = new();
-    private readonly TimeSpan _closeTimeout;
+    private readonly CancellationTokenSource _stoppingTokenSource = new();
+    private readonly TimeSpan _shutdownTimeout;
     private WebApplication? _app;
 
     /// <summary>Prepares ports; nothing listens before <see cref="StartAsync"/>.</summary>
     /// <param name="maxConnections">
-    /// How many connections may be open. <see cref="ConnectionTable"/> describes which one is closed to admit another.
+    /// How many connections may be open. <see cref="InboundConnectionLimiter"/> describes which one is closed to admit another.
     /// </param>
     /// <param name="closeTimeout">
     /// How long calls that are under way get to end by themselves when the ports close. Default 1 s.
     /// </param>
     public KestrelHost(int maxConnections = 10_000, TimeSpan? closeTimeout = null)
     {
-        _closeTimeout = closeTimeout ?? TimeSpan.FromSeconds(1);
+        _shutdownTimeout = closeTimeout ?? TimeSpan.FromSeconds(1);
         _builder.Services.AddSingleton<IHostLifetime, NoOpHostLifetime>().AddRoutingCore().AddCors();
         _builder
             .Logging.AddSimpleConsole(console => console.SingleLine = true)
@@ -60,7 +60,10 @@ public sealed class KestrelHost : IAsyncDisposable
             console.LogToStandardErrorThreshold = LogLevel.Trace
         );
         _builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.AddServerHeader = false);
-        var connections = new ConnectionTable.ServerConnections(ConnectionTable.Shared, maxConnections);
+        var connections = new InboundConnectionLimiter.ServerConnections(
+            InboundConnectionLimiter.Shared,
+            maxConnections
+        );
         _builder.Services.RemoveAll<IConnectionListenerFactory>();
         _builder.Services.AddSingleton<SocketTransportFactory>();
         _builder.Services.AddSingleton<IConnectionListenerFactory>(services => new ConnectionLimitingTransport(
@@ -70,10 +73,10 @@ public sealed class KestrelHost : IAsyncDisposable
     }
 
     /// <summary>Cancelled when the ports begin to close: streams without an end are to end then.</summary>
-    public CancellationToken Stopping => _stopping.Token;
+    public CancellationToken StoppingToken => _stoppingTokenSource.Token;
 
     /// <summary>The DNS name by which clients reach the ports, if it is not the name of this machine.</summary>
-    public string? HostName { get; init; }
+    public string? PublicHostName { get; init; }
 
     /// <summary>Reads an environment variable. The default reads those of this process.</summary>
     public Func<string, string?> GetEnvironmentVariable { get; init; } = Environment.GetEnvironmentVariable;
@@ -125,7 +128,7 @@ public sealed class KestrelHost : IAsyncDisposable
 
     /// <summary>Records a valid request, so that a flood of silent connections does not displace this one.</summary>
     public static void MarkConnectionActive(ConnectionContext connection) =>
-        connection.Features.Get<ConnectionTable.Entry>()!.MarkActive();
+        connection.Features.Get<InboundConnectionLimiter.Entry>()!.MarkActive();
 
     /// <summary>A port on which a function serves each connection.</summary>
     /// <remarks>The function calls <see cref="MarkConnectionActive"/> for each valid request.</remarks>
@@ -179,13 +182,13 @@ public sealed class KestrelHost : IAsyncDisposable
         _app.Use(next =>
             context =>
             {
-                context.Features.Get<ConnectionTable.Entry>()!.MarkActive();
+                context.Features.Get<InboundConnectionLimiter.Entry>()!.MarkActive();
                 return next(context);
             }
         );
-        new BrowserMiddleware
+        new BrowserSecurityMiddleware
         {
-            HostName = HostName,
+            PublicHostName = PublicHostName,
             GetEnvironmentVariable = GetEnvironmentVariable,
             IsPeerOrigin = IsPeerOrigin,
             IsStateChangingGet = IsStateChangingGet,
@@ -206,21 +209,21 @@ public sealed class KestrelHost : IAsyncDisposable
     /// <summary>Takes no more calls, and gives those under way a moment to end.</summary>
     public async Task StopAsync()
     {
-        await _stopping.CancelAsync();
-        using var timeout = new CancellationTokenSource(_closeTimeout);
+        await _stoppingTokenSource.CancelAsync();
+        using var timeout = new CancellationTokenSource(_shutdownTimeout);
         await (_app?.StopAsync(timeout.Token) ?? Task.CompletedTask);
     }
 
     /// <summary>Stops, unless that is done, and frees the ports.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_stopping.IsCancellationRequested)
+        if (!_stoppingTokenSource.IsCancellationRequested)
         {
             await StopAsync();
         }
 
         await (_app?.DisposeAsync() ?? ValueTask.CompletedTask);
-        _stopping.Dispose();
+        _stoppingTokenSource.Dispose();
     }
 
     private void Listen(IPEndPoint address, string? displayName, Action<ListenOptions> configure)

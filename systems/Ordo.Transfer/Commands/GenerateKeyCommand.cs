@@ -15,7 +15,7 @@ internal static class GenerateKeyCommand
         );
         command.SetAction(_ =>
         {
-            Console.Out.WriteLine(TransferKey.GenerateHexKey());
+            Console.Out.WriteLine(PreSharedKey.GenerateHexKey());
             return 0;
         });
         return command;

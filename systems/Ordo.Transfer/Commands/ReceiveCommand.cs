@@ -20,7 +20,7 @@ internal static class ReceiveCommand
     /// <summary>
     /// Senders at most: each classic one has an open file, and a process may mostly have some thousand.
     /// </summary>
-    private const int MaxSessions = 4096;
+    private const int MaxSessionsUpperBound = 4096;
 
     /// <summary>
     /// For a program that wants every line of JSON: they wait for it, in some ten MB, and at the end for five seconds.
@@ -30,7 +30,7 @@ internal static class ReceiveCommand
         MaxQueuedLines = 65_536,
         DropNewest = true,
         FormatDropNotice = JsonReceiverReporter.FormatDroppedLinesNotice,
-        CloseTimeout = TimeSpan.FromSeconds(5),
+        FlushOnDisposeTimeout = TimeSpan.FromSeconds(5),
     };
 
     /// <summary>The others are for looking at: of those that nobody reads in time the latest are kept.</summary>
@@ -74,7 +74,7 @@ internal static class ReceiveCommand
             "--max-sessions",
             $"How many senders are served at a time; classic ones have the room that those of the fast mode leave, for whom there is memory for {new FastReceiverOptions().MaxSessionsByMemory}. Default {StopAndWaitReceiverOptions.DefaultMaxSessions}.",
             1,
-            MaxSessions
+            MaxSessionsUpperBound
         );
         var fsync = new Option<bool>("--fsync") { Description = "Acknowledge a file once it is on the disk itself." };
         var stopAndWait = new Option<bool>("--classic")
@@ -112,7 +112,7 @@ internal static class ReceiveCommand
                 }
 
                 var local = ParseEndPoint(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(port));
-                var key = parseResult.GetValue(keyFile) is { } file ? TransferKey.Load(file) : null;
+                var key = parseResult.GetValue(keyFile) is { } file ? PreSharedKey.LoadFromFile(file) : null;
                 if (key is not null && parseResult.GetValue(stopAndWait))
                 {
                     throw new CommandException(
@@ -159,12 +159,12 @@ internal static class ReceiveCommand
     {
         await using var output = new LinePrinter(Console.Out, json ? JsonPrinterOptions : TextPrinterOptions);
         await using var errors = new LinePrinter(Console.Error, TextPrinterOptions);
-        Action<string> warn = line => errors.Print($"ordo: {LineSanitizer.Sanitize(line)}");
+        Action<string> warn = line => errors.EnqueueLine($"ordo: {LineSanitizer.Sanitize(line)}");
         IReceiverReporter reporter = json
-            ? new JsonReceiverReporter(output.Print, warn)
-            : new TextReceiverReporter(output.Print, warn);
+            ? new JsonReceiverReporter(output.EnqueueLine, warn)
+            : new TextReceiverReporter(output.EnqueueLine, warn);
         var inbox = OpenInbox(inboxOptions);
-        using var port = SocketHelpers.OpenListener(() => UdpPort.Open(local), local);
+        using var port = SocketHelpers.OpenListener(() => UdpSocket.Open(local), local);
         using var receiver = new FileReceiver(
             port,
             inbox,
@@ -182,7 +182,7 @@ internal static class ReceiveCommand
     {
         try
         {
-            return Inbox.Open(inboxOptions);
+            return Inbox.OpenAndRemoveStaleFiles(inboxOptions);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {

@@ -59,7 +59,7 @@ internal static class RelayCommand
                         LossProbability = parseResult.GetValue(loss) / PercentScale,
                         ReorderProbability = parseResult.GetValue(reorder) / PercentScale,
                         OneWayDelay = TimeSpan.FromMilliseconds((parseResult.GetValue(roundTrip) ?? 0) / 2.0),
-                        BytesPerSecond = parseResult.GetValue(rate) ?? 0,
+                        RateLimitBytesPerSecond = parseResult.GetValue(rate) ?? 0,
                     }
                 )
         );
@@ -76,7 +76,7 @@ internal static class RelayCommand
             );
         }
 
-        using var relay = SocketHelpers.OpenListener(() => new UdpRelay(options), options.ListenEndPoint);
+        using var relay = SocketHelpers.OpenListener(() => new LossyUdpRelay(options), options.ListenEndPoint);
         using var signals = new ShutdownSignals(relay.Stop);
         StandardError.WriteLine($"datagrams to {relay.LocalEndPoint} go to {options.ServerEndPoint}; Ctrl-C ends it.");
         await Task.Run(relay.Run);

@@ -60,7 +60,7 @@ internal static class SendCommand
             var target = parseResult.GetRequiredValue(server);
             var items = SendItemCollector.FromArguments(parseResult.GetRequiredValue(paths), parseResult.GetValue(all));
             using var stop = new ShutdownSignals();
-            var key = parseResult.GetValue(keyFile) is { } file ? TransferKey.Load(file) : null;
+            var key = parseResult.GetValue(keyFile) is { } file ? PreSharedKey.LoadFromFile(file) : null;
             if (key is not null && parseResult.GetValue(stopAndWait))
             {
                 throw new CommandException(
@@ -72,7 +72,7 @@ internal static class SendCommand
             var options = new FastSendOptions(target.ToString())
             {
                 EncryptionKey = key,
-                IdleTimeout = parseResult.GetValue(timeout) ?? FastSendOptions.DefaultIdleTimeout,
+                ReceiverSilenceTimeout = parseResult.GetValue(timeout) ?? FastSendOptions.DefaultReceiverSilenceTimeout,
             };
             return Run(
                 target,
@@ -80,7 +80,7 @@ internal static class SendCommand
                 parseResult.GetValue(stopAndWait),
                 options,
                 parseResult.GetValue(json),
-                stop.Token
+                stop.ShutdownToken
             );
         });
         return command;
@@ -96,12 +96,12 @@ internal static class SendCommand
     )
     {
         var server = SocketHelpers.ResolveEndPoint(target);
-        using var port = UdpPort.Open(
+        using var port = UdpSocket.Open(
             new IPEndPoint(server.AddressFamily == AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0)
         );
         using var console = new SenderConsole(showStopAndWaitOutput: !json);
         using var wakeRegistration = stop.Register(port.InterruptWait);
-        var sender = new FileSender(port, server.ToPeer(), target, console, json);
+        var sender = new FileSender(port, server.ToPeerEndPoint(), target, console, json);
         sender.Run(items, stopAndWait, options, stop);
         return 0;
     }

@@ -24,15 +24,15 @@ internal sealed class DatagramCipher : IDisposable
     public int OverheadBytes => _aesGcm is null ? 0 : TagSize;
 
     /// <summary>For the greeting of a sender, whose nonce alone is known.</summary>
-    public static DatagramCipher ForHandshake(TransferKey? key, Nonce senderNonce) =>
+    public static DatagramCipher ForHandshake(PreSharedKey? key, Nonce senderNonce) =>
         CreateWithDerivedKey(key, senderNonce, default, "ordo transfer 1 hello"u8);
 
     /// <summary>For what the sender of a session sends.</summary>
-    public static DatagramCipher ForSender(TransferKey? key, Nonce senderNonce, Nonce receiverNonce) =>
+    public static DatagramCipher ForSender(PreSharedKey? key, Nonce senderNonce, Nonce receiverNonce) =>
         CreateWithDerivedKey(key, senderNonce, receiverNonce, "ordo transfer 1 sender"u8);
 
     /// <summary>For what the receiver of a session sends.</summary>
-    public static DatagramCipher ForReceiver(TransferKey? key, Nonce senderNonce, Nonce receiverNonce) =>
+    public static DatagramCipher ForReceiver(PreSharedKey? key, Nonce senderNonce, Nonce receiverNonce) =>
         CreateWithDerivedKey(key, senderNonce, receiverNonce, "ordo transfer 1 receiver"u8);
 
     /// <summary>Seals a datagram in its place.</summary>
@@ -100,7 +100,7 @@ internal sealed class DatagramCipher : IDisposable
     public void Dispose() => _aesGcm?.Dispose();
 
     private static DatagramCipher CreateWithDerivedKey(
-        TransferKey? key,
+        PreSharedKey? key,
         Nonce senderNonce,
         Nonce receiverNonce,
         ReadOnlySpan<byte> label

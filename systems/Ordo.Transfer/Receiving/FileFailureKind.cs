@@ -25,6 +25,6 @@ internal enum FileFailureKind
 /// <summary>The line for people about a file that was given up.</summary>
 internal static class FileFailureKindExtensions
 {
-    public static string FormatMessage(this FileFailureKind kind, Peer from, string name, string reason) =>
+    public static string FormatMessage(this FileFailureKind kind, PeerEndPoint from, string name, string reason) =>
         $"'{name}' from {from.FormatAddress()}:{from.Port} is {(kind == FileFailureKind.Rejected ? "refused" : "not stored")}: {reason}.";
 }

@@ -13,24 +13,24 @@ internal sealed class FileReceiver : IDisposable
     /// <summary>How often to look for day-old leftovers of broken transfers, which reads the whole directory.</summary>
     private static readonly TimeSpan PartialFileCleanupInterval = TimeSpan.FromHours(1);
 
-    private readonly UdpPort _udpPort;
+    private readonly UdpSocket _udpSocket;
     private readonly StopAndWaitReceiverHost _stopAndWaitReceiverHost;
     private readonly FastReceiver? _fastReceiver;
     private Instant _nextCleanupAt = MonotonicClock.Now + PartialFileCleanupInterval;
-    private volatile bool _isStopped;
+    private volatile bool _isStopRequested;
 
     /// <summary>Makes it; <see cref="Run"/> starts it.</summary>
     /// <param name="port">The port, which remains the caller's.</param>
     /// <param name="fast">What takes all other datagrams; without it those of the fast mode are ignored.</param>
     public FileReceiver(
-        UdpPort port,
+        UdpSocket port,
         Inbox inbox,
         IReceiverReporter reporter,
         StopAndWaitReceiverOptions options,
         FastReceiver? fast = null
     )
     {
-        (_udpPort, _fastReceiver) = (port, fast);
+        (_udpSocket, _fastReceiver) = (port, fast);
         _stopAndWaitReceiverHost = new StopAndWaitReceiverHost(port, inbox, reporter, options);
         reporter.OnReady();
     }
@@ -38,22 +38,22 @@ internal sealed class FileReceiver : IDisposable
     /// <summary>Receives until <see cref="Stop"/>. It takes the calling thread.</summary>
     public void Run()
     {
-        while (!_isStopped)
+        while (!_isStopRequested)
         {
             var deadline = Instant.Min(
-                _stopAndWaitReceiverHost.StateMachine.Deadline,
-                _fastReceiver?.Deadline ?? Instant.DistantFuture
+                _stopAndWaitReceiverHost.StateMachine.NextTickAt,
+                _fastReceiver?.NextTickAt ?? Instant.DistantFuture
             );
-            _udpPort.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(Instant.Min(deadline, _nextCleanupAt)));
-            Step(MonotonicClock.Now);
+            _udpSocket.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(Instant.Min(deadline, _nextCleanupAt)));
+            ReceiveDatagramsAndTick(MonotonicClock.Now);
         }
     }
 
     /// <summary>Ends <see cref="Run"/>. Any thread may call it.</summary>
     public void Stop()
     {
-        _isStopped = true;
-        _udpPort.InterruptWait();
+        _isStopRequested = true;
+        _udpSocket.InterruptWait();
     }
 
     public void Dispose()
@@ -62,38 +62,38 @@ internal sealed class FileReceiver : IDisposable
         _stopAndWaitReceiverHost.Dispose();
     }
 
-    private void Step(Instant now)
+    private void ReceiveDatagramsAndTick(Instant now)
     {
         _stopAndWaitReceiverHost.ProcessWriteResults(now);
-        for (int count; !_isStopped && (count = _udpPort.Receive()) > 0; )
+        for (int count; !_isStopRequested && (count = _udpSocket.ReceiveBatch()) > 0; )
         {
             for (var i = 0; i < count; i++)
             {
                 HandleDatagram(now, i);
             }
 
-            _udpPort.Flush();
+            _udpSocket.Flush();
             now = MonotonicClock.Now;
             Tick(now);
         }
 
         Tick(now);
-        _udpPort.Flush();
+        _udpSocket.Flush();
     }
 
     private void HandleDatagram(Instant now, int index)
     {
-        var datagram = _udpPort.GetReceivedDatagram(index, out var from);
+        var datagram = _udpSocket.GetReceivedDatagram(index, out var from);
         if (!DatagramHeader.IsFastMode(datagram))
         {
-            _stopAndWaitReceiverHost.StateMachine.FastSessionCount = _fastReceiver?.EstablishedSessionCount ?? 0;
+            _stopAndWaitReceiverHost.StateMachine.FastModeSessionCount = _fastReceiver?.EstablishedSessionCount ?? 0;
             _stopAndWaitReceiverHost.StateMachine.HandleDatagram(now, from, datagram);
         }
         else if (_fastReceiver is not null)
         {
             if (_fastReceiver.HandleDatagram(now, from, datagram))
             {
-                _stopAndWaitReceiverHost.StateMachine.HandOffToFastMode(from);
+                _stopAndWaitReceiverHost.StateMachine.DropHalfOpenSessionForFastMode(from);
             }
         }
     }
@@ -106,7 +106,7 @@ internal sealed class FileReceiver : IDisposable
         if (now >= _nextCleanupAt)
         {
             _nextCleanupAt = now + PartialFileCleanupInterval;
-            _stopAndWaitReceiverHost.RemoveStalePartialFiles();
+            _stopAndWaitReceiverHost.QueueStalePartialFileCleanup();
         }
     }
 }

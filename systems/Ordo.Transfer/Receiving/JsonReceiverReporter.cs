@@ -17,7 +17,7 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
 
     public void OnStopAndWaitSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     )
@@ -48,7 +48,7 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
         }
     }
 
-    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
+    public void OnFileStored(PeerEndPoint from, string requestedName, string name, long size, bool isFastMode) =>
         print(
             JsonText.Serialize(
                 new
@@ -62,7 +62,7 @@ internal sealed class JsonReceiverReporter(Action<string> print, Action<string> 
             )
         );
 
-    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason)
+    public void OnFileFailed(FileFailureKind kind, PeerEndPoint from, string requestedName, long size, string reason)
     {
         print(
             JsonText.Serialize(

@@ -22,24 +22,24 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     /// <summary>So much room is set aside at a time.</summary>
     private const long DiskReservationIncrement = 1 << 20;
 
-    private readonly UdpPort _udpPort;
+    private readonly UdpSocket _udpSocket;
     private readonly Inbox _inbox;
     private readonly BackgroundFileWriter _fileWriter;
     private readonly IReceiverReporter _reporter;
     private readonly bool _supportsFastMode;
-    private readonly Dictionary<long, AcceptedFile> _files = [];
-    private readonly RecentRejections _recentRejections = new();
-    private Instant _nextWarningAt = Instant.DistantPast;
-    private Instant _nextEmptyFileAt = Instant.DistantPast;
+    private readonly Dictionary<long, AcceptedFile> _acceptedFilesBySessionId = [];
+    private readonly RejectionReportDeduplicator _rejectionReportDeduplicator = new();
+    private Instant _nextWarningAllowedAt = Instant.DistantPast;
+    private Instant _nextEmptyFileAllowedAt = Instant.DistantPast;
 
     public StopAndWaitReceiverHost(
-        UdpPort port,
+        UdpSocket port,
         Inbox inbox,
         IReceiverReporter reporter,
         StopAndWaitReceiverOptions options
     )
     {
-        (_udpPort, _inbox, _reporter, _supportsFastMode) = (port, inbox, reporter, options.SupportsFastMode);
+        (_udpSocket, _inbox, _reporter, _supportsFastMode) = (port, inbox, reporter, options.SupportsFastMode);
         _fileWriter = new BackgroundFileWriter(inbox, port.InterruptWait);
         StateMachine = new StopAndWaitReceiver(options, this);
     }
@@ -50,13 +50,13 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     {
         while (_fileWriter.TryDequeueResult(out var result))
         {
-            if (!_files.Remove(result.SessionId, out var file))
+            if (!_acceptedFilesBySessionId.Remove(result.SessionId, out var file))
             {
                 continue; // Given up meanwhile.
             }
 
-            _inbox.ReleaseDiskSpace(file.ReservedBytes);
-            if (result.Name is { } name)
+            _inbox.ReleaseDiskReservation(file.ReservedDiskBytes);
+            if (result.StoredName is { } name)
             {
                 _reporter.OnFileStored(file.Peer, file.Name, name, file.Size, isFastMode: false);
                 StateMachine.OnFileStored(now, result.SessionId);
@@ -79,22 +79,26 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     /// Has leftovers of broken transfers in both modes removed, by the thread that writes files, since it takes a
     /// while.
     /// </summary>
-    public void RemoveStalePartialFiles() => _fileWriter.RemoveStalePartialFiles();
+    public void QueueStalePartialFileCleanup() => _fileWriter.QueueStalePartialFileCleanup();
 
-    public void SendDatagram(Peer to, ReadOnlySpan<byte> datagram) =>
-        datagram.CopyTo(_udpPort.GetSendBuffer(datagram.Length, to));
+    public void SendDatagram(PeerEndPoint to, ReadOnlySpan<byte> datagram) =>
+        datagram.CopyTo(_udpSocket.ReserveOutgoingDatagram(datagram.Length, to));
 
-    public bool TryBeginFile(long sessionId, Peer from, StopAndWaitStartMessage start)
+    public bool TryBeginFile(long sessionId, PeerEndPoint from, StopAndWaitStartMessage start)
     {
         if (
-            !FileNameValidator.TryGetFileName(start.FileName, out var name, out var error, _inbox.AllowHiddenFiles)
-            || !_inbox.TryReserveDiskSpace(start.FileSize, out error)
+            !FileNameValidator.TryExtractValidFileName(
+                start.FileName,
+                out var name,
+                out var error,
+                _inbox.AllowHiddenFiles
+            ) || !_inbox.TryReserveDiskSpace(start.FileSize, out error)
         )
         {
             // A sender that goes on in the fast mode hears it there, and so does whoever reads these lines.
             if (
                 (!start.SupportsFastMode || !_supportsFastMode)
-                && _recentRejections.TryAdd(MonotonicClock.Now, from, start)
+                && _rejectionReportDeduplicator.TryAdd(MonotonicClock.Now, from, start)
             )
             {
                 _reporter.OnFileFailed(FileFailureKind.Rejected, from, start.FileName, start.FileSize, error);
@@ -104,70 +108,73 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
         }
 
         // There is room now; it is set aside as bytes come, since a start costs nothing, and anybody can forge it.
-        _inbox.ReleaseDiskSpace(start.FileSize);
+        _inbox.ReleaseDiskReservation(start.FileSize);
         if (
-            (start.FileSize == 0 && MonotonicClock.Now < _nextEmptyFileAt) || !_fileWriter.TryBeginFile(sessionId, name)
+            (start.FileSize == 0 && MonotonicClock.Now < _nextEmptyFileAllowedAt)
+            || !_fileWriter.TryBeginFile(sessionId, name)
         )
         {
             return false; // The client repeats its start.
         }
 
-        _nextEmptyFileAt = start.FileSize == 0 ? MonotonicClock.Now + MinEmptyFileInterval : _nextEmptyFileAt;
-        _files.Add(sessionId, new AcceptedFile(from, name, start.FileSize));
+        _nextEmptyFileAllowedAt =
+            start.FileSize == 0 ? MonotonicClock.Now + MinEmptyFileInterval : _nextEmptyFileAllowedAt;
+        _acceptedFilesBySessionId.Add(sessionId, new AcceptedFile(from, name, start.FileSize));
         return true;
     }
 
     public bool TryWriteFileData(long sessionId, ReadOnlySpan<byte> bytes)
     {
-        var file = _files[sessionId];
-        if (file.ReservedBytes < bytes.Length)
+        var file = _acceptedFilesBySessionId[sessionId];
+        if (file.ReservedDiskBytes < bytes.Length)
         {
             var additionalBytes =
-                Math.Min(DiskReservationIncrement, file.Size - file.WrittenBytes) - file.ReservedBytes;
+                Math.Min(DiskReservationIncrement, file.Size - file.WrittenBytes) - file.ReservedDiskBytes;
             if (!_inbox.TryReserveDiskSpace(additionalBytes, out var error))
             {
                 WarnThrottled($"'{file.Name}' from {FormatPeer(file.Peer)} stands still: {error}.");
                 return false;
             }
 
-            file.ReservedBytes += additionalBytes;
+            file.ReservedDiskBytes += additionalBytes;
         }
 
-        if (!_fileWriter.TryWrite(sessionId, bytes))
+        if (!_fileWriter.TryEnqueueWrite(sessionId, bytes))
         {
             return false;
         }
 
-        file.ReservedBytes -= bytes.Length;
+        file.ReservedDiskBytes -= bytes.Length;
         file.WrittenBytes += bytes.Length;
-        _inbox.ReleaseDiskSpace(bytes.Length);
+        _inbox.ReleaseDiskReservation(bytes.Length);
         return true;
     }
 
-    public void FinishFile(long sessionId) => _fileWriter.FinishFile(sessionId, _files[sessionId].Name);
+    public void FinishFile(long sessionId) =>
+        _fileWriter.FinishFile(sessionId, _acceptedFilesBySessionId[sessionId].Name);
 
     public void DiscardFile(long sessionId)
     {
-        if (_files.Remove(sessionId, out var file))
+        if (_acceptedFilesBySessionId.Remove(sessionId, out var file))
         {
-            _inbox.ReleaseDiskSpace(file.ReservedBytes);
+            _inbox.ReleaseDiskReservation(file.ReservedDiskBytes);
             _fileWriter.DiscardFile(sessionId);
         }
     }
 
     public void ReportSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     ) => _reporter.OnStopAndWaitSessionEvent(sessionEvent, from, start, received);
 
-    public void ReportSessionLimitReached(Peer from) =>
+    public void ReportSessionLimitReached(PeerEndPoint from) =>
         WarnThrottled(
             $"{FormatPeer(from)} begins a file while as many are taken as --max-sessions allows; it is not answered."
         );
 
-    public void ReportUnknownPeer(Peer from) =>
+    public void ReportUnknownPeer(PeerEndPoint from) =>
         WarnThrottled($"data came from {FormatPeer(from)}, who has begun no file; it is ignored.");
 
     public void Dispose() => _fileWriter.Dispose();
@@ -175,20 +182,20 @@ internal sealed class StopAndWaitReceiverHost : IStopAndWaitReceiverEffects, IDi
     private void WarnThrottled(string line)
     {
         var now = MonotonicClock.Now;
-        if (now >= _nextWarningAt)
+        if (now >= _nextWarningAllowedAt)
         {
-            _nextWarningAt = now + MinWarningInterval;
+            _nextWarningAllowedAt = now + MinWarningInterval;
             _reporter.Warn(line);
         }
     }
 
-    private static string FormatPeer(Peer peer) => $"{peer.FormatAddress()}:{peer.Port}";
+    private static string FormatPeer(PeerEndPoint peer) => $"{peer.FormatAddress()}:{peer.Port}";
 
     /// <summary>A file that was taken on.</summary>
-    private sealed record AcceptedFile(Peer Peer, string Name, long Size)
+    private sealed record AcceptedFile(PeerEndPoint Peer, string Name, long Size)
     {
         /// <summary>How many bytes of the disk are still set aside for it.</summary>
-        public long ReservedBytes { get; set; }
+        public long ReservedDiskBytes { get; set; }
 
         public long WrittenBytes { get; set; }
     }

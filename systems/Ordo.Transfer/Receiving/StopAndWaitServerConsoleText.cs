@@ -11,16 +11,16 @@ namespace Ordo.Transfer.Receiving;
 internal static class StopAndWaitServerConsoleText
 {
     /// <summary>It listens.</summary>
-    public const string Ready = "Server is ready to recieve messages";
+    public const string ServerReadyLine = "Server is ready to recieve messages";
 
     /// <summary>A message came again.</summary>
-    public const string DuplicateReceived = "Received duplicate";
+    public const string DuplicateReceivedLine = "Received duplicate";
 
     /// <summary>A file is there.</summary>
-    public const string DownloadComplete =
+    public const string DownloadCompleteLine =
         "File download complete=========================================================";
 
-    public static string FormatStarted(Peer from) =>
+    public static string FormatStartMessageReceived(PeerEndPoint from) =>
         $"starting message was recieved from client: {FormatAddress(from)}";
 
     public static string FormatFileName(string name) => $"File name is: {LineSanitizer.Sanitize(name)}";
@@ -31,9 +31,9 @@ internal static class StopAndWaitServerConsoleText
     public static string FormatProgress(long received, long size) =>
         string.Create(CultureInfo.InvariantCulture, $"Size of the data sent until now: {received}, file_size = {size}");
 
-    public static string FormatTimedOut(Peer from) =>
+    public static string FormatTimedOut(PeerEndPoint from) =>
         $"Client was inactive for 3s, the session will be deleted {FormatAddress(from)}";
 
-    private static string FormatAddress(Peer peer) =>
+    private static string FormatAddress(PeerEndPoint peer) =>
         string.Create(CultureInfo.InvariantCulture, $"('{peer.FormatAddress()}', {peer.Port})");
 }

@@ -9,11 +9,11 @@ namespace Ordo.Transfer.Receiving;
 /// <summary>Prints what a receiver tells, in the lines of the published server.</summary>
 internal sealed class TextReceiverReporter(Action<string> print, Action<string> warn) : IReceiverReporter
 {
-    public void OnReady() => print(StopAndWaitServerConsoleText.Ready);
+    public void OnReady() => print(StopAndWaitServerConsoleText.ServerReadyLine);
 
     public void OnStopAndWaitSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     )
@@ -22,13 +22,13 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         {
             case StopAndWaitSessionEvent.Started:
                 Print(
-                    StopAndWaitServerConsoleText.FormatStarted(from),
+                    StopAndWaitServerConsoleText.FormatStartMessageReceived(from),
                     StopAndWaitServerConsoleText.FormatFileName(start.FileName),
                     StopAndWaitServerConsoleText.FormatTotalSize(start.FileSize)
                 );
                 break;
             case StopAndWaitSessionEvent.DuplicateReceived:
-                print(StopAndWaitServerConsoleText.DuplicateReceived);
+                print(StopAndWaitServerConsoleText.DuplicateReceivedLine);
                 break;
             case StopAndWaitSessionEvent.Progress:
                 print(StopAndWaitServerConsoleText.FormatProgress(received, start.FileSize));
@@ -47,7 +47,7 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         }
     }
 
-    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode)
+    public void OnFileStored(PeerEndPoint from, string requestedName, string name, long size, bool isFastMode)
     {
         if (isFastMode)
         {
@@ -62,18 +62,18 @@ internal sealed class TextReceiverReporter(Action<string> print, Action<string> 
         }
         else if (name == requestedName)
         {
-            print(StopAndWaitServerConsoleText.DownloadComplete);
+            print(StopAndWaitServerConsoleText.DownloadCompleteLine);
         }
         else
         {
             Print(
-                StopAndWaitServerConsoleText.DownloadComplete,
+                StopAndWaitServerConsoleText.DownloadCompleteLine,
                 $"'{LineSanitizer.Sanitize(requestedName)}' is there already: the new file is '{LineSanitizer.Sanitize(name)}'."
             );
         }
     }
 
-    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason)
+    public void OnFileFailed(FileFailureKind kind, PeerEndPoint from, string requestedName, long size, string reason)
     {
         if (kind != FileFailureKind.Interrupted)
         {

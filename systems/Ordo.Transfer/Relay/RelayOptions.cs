@@ -18,7 +18,7 @@ internal sealed record RelayOptions(IPEndPoint ListenEndPoint, IPEndPoint Server
     public TimeSpan OneWayDelay { get; init; }
 
     /// <summary>Bytes a second that pass each way; 0 has no such limit.</summary>
-    public long BytesPerSecond { get; init; }
+    public long RateLimitBytesPerSecond { get; init; }
 
     /// <summary>How long a datagram may wait for its turn at that rate before it is dropped.</summary>
     public TimeSpan MaxQueueDelay { get; init; } = TimeSpan.FromMilliseconds(100);

@@ -4,12 +4,12 @@ namespace Ordo.Transfer.Relay;
 
 internal sealed class RelayThread : IDisposable
 {
-    private readonly UdpRelay _relay;
+    private readonly LossyUdpRelay _relay;
     private readonly Thread _thread;
 
     public RelayThread(RelayOptions options)
     {
-        _relay = new UdpRelay(options);
+        _relay = new LossyUdpRelay(options);
         _thread = new Thread(_relay.Run) { IsBackground = true };
         _thread.Start();
     }

@@ -44,7 +44,7 @@ internal sealed class SimulatedLink(RelayOptions options, SeededRandom random)
     /// <summary>When the link has sent it; null when too many wait before it.</summary>
     private Instant? ReserveTransmitTime(int size, Instant now)
     {
-        if (options.BytesPerSecond == 0)
+        if (options.RateLimitBytesPerSecond == 0)
         {
             return now;
         }
@@ -52,6 +52,6 @@ internal sealed class SimulatedLink(RelayOptions options, SeededRandom random)
         var start = Instant.Max(now, _busyUntil);
         return start - now > options.MaxQueueDelay
             ? null
-            : _busyUntil = start + TimeSpan.FromSeconds((double)size / options.BytesPerSecond);
+            : _busyUntil = start + TimeSpan.FromSeconds((double)size / options.RateLimitBytesPerSecond);
     }
 }

@@ -9,9 +9,15 @@ namespace Ordo.Transfer.Sending;
 /// <summary>Sends files by the mode that the other side knows, and says what became of them.</summary>
 /// <param name="port">The port, which belongs to the calling thread.</param>
 /// <param name="json">Whether results are lines of JSON.</param>
-internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address, SenderConsole console, bool json)
+internal sealed class FileSender(
+    UdpSocket port,
+    PeerEndPoint server,
+    HostAndPort address,
+    SenderConsole console,
+    bool json
+)
 {
-    private readonly SendReport _report = new(console, json);
+    private readonly SendResultPrinter _resultPrinter = new(console, json);
 
     /// <summary>Sends files. It takes the calling thread.</summary>
     /// <param name="isStopAndWait">Whether to speak only the classic protocol.</param>
@@ -35,23 +41,23 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
             }
             else
             {
-                SendWithNegotiation(items, options, stop);
+                SendWithModeNegotiation(items, options, stop);
             }
         }
         catch (CommandException exception)
         {
-            _report.ReportAborted(items, exception.Message);
+            _resultPrinter.ReportAborted(items, exception.Message);
             throw;
         }
         catch (OperationCanceledException)
         {
-            _report.ReportAborted(items, "stopped");
+            _resultPrinter.ReportAborted(items, "stopped");
             throw new CommandException(
-                $"stopped; {_report.StoredCount} of {items.Count} files are stored, send the same again to go on."
+                $"stopped; {_resultPrinter.StoredFileCount} of {items.Count} files are stored, send the same again to go on."
             );
         }
 
-        _report.ReportErrorsAndThrowIfAny();
+        _resultPrinter.ReportErrorsAndThrowIfAny();
     }
 
     private void SendWithStopAndWait(IReadOnlyList<SendItem> items, CancellationToken stop)
@@ -75,7 +81,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
     /// <summary>
     /// Begins as a classic sender that shows it could do more; if the server can, too, all files go by the fast mode.
     /// </summary>
-    private void SendWithNegotiation(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
+    private void SendWithModeNegotiation(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
     {
         var stopAndWait = CreateStopAndWaitBatchSender();
         var next = 0;
@@ -87,7 +93,7 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
 
         if (outcome == StopAndWaitSenderAction.UpgradeToFastMode)
         {
-            _report.ClearErrors();
+            _resultPrinter.ClearErrors();
             SendFast(items, options, stop);
             return;
         }
@@ -110,9 +116,10 @@ internal sealed class FileSender(UdpPort port, Peer server, HostAndPort address,
         finally
         {
             console.ClearProgress();
-            _report.ReportFastModeResults(items, loop.Results, startedAt);
+            _resultPrinter.ReportFastModeResults(items, loop.Results, startedAt);
         }
     }
 
-    private StopAndWaitBatchSender CreateStopAndWaitBatchSender() => new(port, server, address, console, _report);
+    private StopAndWaitBatchSender CreateStopAndWaitBatchSender() =>
+        new(port, server, address, console, _resultPrinter);
 }

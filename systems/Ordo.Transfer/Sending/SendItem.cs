@@ -25,6 +25,6 @@ internal sealed record SendItem(string LocalPath, string RemoteName, bool IsFrom
     /// </summary>
     public string StopAndWaitRemoteName =>
         IsFromFolder || IsTooLongForStopAndWait
-            ? RemoteName[(RemoteName.AsSpan().LastIndexOfAny(FileNameValidator.Separators) + 1)..]
+            ? RemoteName[(RemoteName.AsSpan().LastIndexOfAny(FileNameValidator.PathSeparators) + 1)..]
             : RemoteName;
 }

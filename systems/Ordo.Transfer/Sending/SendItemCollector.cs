@@ -74,7 +74,7 @@ internal static class SendItemCollector
             };
             var items = Directory
                 .EnumerateFiles(path, "*", enumerationOptions)
-                .Where(ShouldInclude)
+                .Where(CheckRegularFileOrWarn)
                 .Order(StringComparer.Ordinal)
                 .Select(file => new SendItem(
                     file,
@@ -107,7 +107,7 @@ internal static class SendItemCollector
     }
 
     /// <summary>Whether something in a folder is sent; what is not is named.</summary>
-    private static bool ShouldInclude(string path)
+    private static bool CheckRegularFileOrWarn(string path)
     {
         var isRegular = IsRegularFile(path);
         if (!isRegular)
@@ -128,7 +128,7 @@ internal static class SendItemCollector
 
     private static void EnsureValidName(SendItem item)
     {
-        if (!PathValidator.TrySplit(item.RemoteName, out _, out var error, allowHidden: true))
+        if (!PathValidator.TryValidateAndSplit(item.RemoteName, out _, out var error, allowHidden: true))
         {
             throw new CommandException(
                 $"'{item.LocalPath}' cannot be sent as '{item.RemoteName}': {error}.",

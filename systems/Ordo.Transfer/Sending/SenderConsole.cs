@@ -16,7 +16,7 @@ internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? outp
 
     private readonly ProgressLine _progressLine = new();
     private string? _currentFileName;
-    private Instant _startedAt;
+    private Instant _currentFileStartedAt;
     private long _initialAckedBytes;
     private Instant _nextDrawAt = Instant.DistantPast;
     private bool _isProgressVisible;
@@ -41,7 +41,7 @@ internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? outp
         var now = MonotonicClock.Now;
         if (name != _currentFileName)
         {
-            (_currentFileName, _startedAt, _initialAckedBytes) = (name, now, ackedBytes);
+            (_currentFileName, _currentFileStartedAt, _initialAckedBytes) = (name, now, ackedBytes);
         }
 
         if (now < _nextDrawAt)
@@ -51,14 +51,14 @@ internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? outp
 
         _nextDrawAt = now + RedrawInterval;
         _isProgressVisible = true;
-        var seconds = (now - _startedAt).TotalSeconds;
+        var seconds = (now - _currentFileStartedAt).TotalSeconds;
         _progressLine.Show(
             ProgressBar.Format(
                 name,
                 ackedBytes,
                 size,
                 seconds > 0 ? (ackedBytes - _initialAckedBytes) / seconds : 0,
-                GetWidth()
+                GetTerminalWidth()
             )
         );
     }
@@ -74,7 +74,7 @@ internal sealed class SenderConsole(bool showStopAndWaitOutput, TextWriter? outp
 
     public void Dispose() => _progressLine.Dispose();
 
-    private static int GetWidth()
+    private static int GetTerminalWidth()
     {
         const int DefaultWidth = 80;
         return Console.IsErrorRedirected || Console.IsOutputRedirected || Console.WindowWidth <= 0

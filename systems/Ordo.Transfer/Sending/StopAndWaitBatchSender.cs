@@ -11,20 +11,20 @@ namespace Ordo.Transfer.Sending;
 /// </summary>
 /// <param name="port">The port, which belongs to the calling thread.</param>
 internal sealed class StopAndWaitBatchSender(
-    UdpPort port,
-    Peer server,
+    UdpSocket port,
+    PeerEndPoint server,
     HostAndPort address,
     SenderConsole console,
-    SendReport report
+    SendResultPrinter report
 )
 {
     /// <summary>
     /// After so many files in a row without an answer the server is taken for gone; a refused file gets none, either.
     /// </summary>
-    private const int MaxConsecutiveTimeouts = 3;
+    private const int MaxConsecutiveFileTimeouts = 3;
 
     /// <summary>How many more files may stay unanswered: none before the server has answered for one.</summary>
-    private int _remainingTimeouts;
+    private int _remainingAllowedFileTimeouts;
 
     /// <summary>The classic protocol has no folders: two files of one name would meet on the server.</summary>
     /// <exception cref="CommandException">Two have one name.</exception>
@@ -95,7 +95,7 @@ internal sealed class StopAndWaitBatchSender(
         {
             var error =
                 $"{address} does not answer: is the receiver started, the port right, and the file one that it may take? '{item.LocalPath}' is not sent.";
-            if (--_remainingTimeouts < 0)
+            if (--_remainingAllowedFileTimeouts < 0)
             {
                 throw new CommandException(error);
             }
@@ -111,7 +111,7 @@ internal sealed class StopAndWaitBatchSender(
             );
         }
 
-        _remainingTimeouts = MaxConsecutiveTimeouts - 1;
+        _remainingAllowedFileTimeouts = MaxConsecutiveFileTimeouts - 1;
         report.ReportStopAndWaitFileStored(item, file.Length, startedAt);
         return outcome;
     }

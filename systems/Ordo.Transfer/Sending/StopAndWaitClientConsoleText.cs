@@ -5,19 +5,19 @@ namespace Ordo.Transfer.Sending;
 /// </summary>
 internal static class StopAndWaitClientConsoleText
 {
-    public const string Starting = "Client starting...";
+    public const string ClientStartingLine = "Client starting...";
 
-    public const string StartSent = "Start message was sent to the server";
+    public const string StartMessageSentLine = "Start message was sent to the server";
 
     /// <summary>The server has answered.</summary>
-    public const string Sending = "Sending the file now... ";
+    public const string SendingFileLine = "Sending the file now... ";
 
     /// <summary>No answer came in time.</summary>
-    public const string TimeoutRetrying = "Timeout happend. I will retry to connect again...";
+    public const string TimeoutRetryingLine = "Timeout happend. I will retry to connect again...";
 
     /// <summary>No answer came five times.</summary>
-    public const string RetriesExhausted = "Server is malfunctioning, this program will be terminated.";
+    public const string RetriesExhaustedLine = "Server is malfunctioning, this program will be terminated.";
 
     /// <summary>The server has all of it.</summary>
-    public const string TransferComplete = "File transmitted successfuly";
+    public const string TransferCompleteLine = "File transmitted successfuly";
 }

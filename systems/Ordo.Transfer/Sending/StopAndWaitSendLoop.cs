@@ -7,7 +7,7 @@ namespace Ordo.Transfer.Sending;
 
 /// <summary>Sends a file by the classic protocol: the machine, a port and the lines of the published client.</summary>
 /// <param name="port">The port, which belongs to the calling thread.</param>
-internal sealed class StopAndWaitSendLoop(UdpPort port, Peer server, ISenderReporter reporter)
+internal sealed class StopAndWaitSendLoop(UdpSocket port, PeerEndPoint server, ISenderReporter reporter)
 {
     /// <summary>Sends a file. It takes the calling thread.</summary>
     /// <param name="supportsFastMode">
@@ -19,22 +19,22 @@ internal sealed class StopAndWaitSendLoop(UdpPort port, Peer server, ISenderRepo
     public StopAndWaitSenderAction Run(SourceFile file, string name, bool supportsFastMode, CancellationToken stop)
     {
         var sender = new StopAndWaitSender(server, name, file.Length, supportsFastMode);
-        reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.Starting);
-        var action = ExecuteAction(sender, sender.SendStartMessage(MonotonicClock.Now), file);
+        reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.ClientStartingLine);
+        var action = ExecuteAction(sender, sender.RequestStartMessageSend(MonotonicClock.Now), file);
         while (action == StopAndWaitSenderAction.Wait)
         {
             stop.ThrowIfCancellationRequested();
-            port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(sender.Deadline));
-            action = ReceiveAcks(sender, file, name);
+            port.WaitForDatagrams(MonotonicClock.MicrosecondsUntil(sender.AckDeadline));
+            action = ReceiveAcksAndSendNext(sender, file, name);
             if (action == StopAndWaitSenderAction.Wait)
             {
-                action = Tick(sender, file);
+                action = HandleAckTimeoutIfDue(sender, file);
             }
         }
 
         if (action == StopAndWaitSenderAction.Done)
         {
-            reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.TransferComplete);
+            reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.TransferCompleteLine);
         }
 
         return action;
@@ -59,19 +59,19 @@ internal sealed class StopAndWaitSendLoop(UdpPort port, Peer server, ISenderRepo
             return action;
         }
 
-        sender.PendingDatagram.CopyTo(port.GetSendBuffer(sender.PendingDatagram.Length, server));
+        sender.PendingDatagram.CopyTo(port.ReserveOutgoingDatagram(sender.PendingDatagram.Length, server));
         port.Flush();
         if (!sender.IsStartAcknowledged)
         {
-            reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.StartSent);
+            reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.StartMessageSentLine);
         }
 
         return StopAndWaitSenderAction.Wait;
     }
 
-    private StopAndWaitSenderAction ReceiveAcks(StopAndWaitSender sender, SourceFile file, string name)
+    private StopAndWaitSenderAction ReceiveAcksAndSendNext(StopAndWaitSender sender, SourceFile file, string name)
     {
-        var count = port.Receive();
+        var count = port.ReceiveBatch();
         for (var i = 0; i < count; i++)
         {
             var datagram = port.GetReceivedDatagram(i, out var from);
@@ -85,7 +85,7 @@ internal sealed class StopAndWaitSendLoop(UdpPort port, Peer server, ISenderRepo
             reporter.WriteStopAndWaitStatusLine(Encoding.ASCII.GetString(datagram));
             if (sender.IsStartAcknowledged && !wasStarted)
             {
-                reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.Sending);
+                reporter.WriteStopAndWaitStatusLine(StopAndWaitClientConsoleText.SendingFileLine);
             }
 
             reporter.ReportProgress(name, sender.AckedBytes, file.Length);
@@ -98,7 +98,7 @@ internal sealed class StopAndWaitSendLoop(UdpPort port, Peer server, ISenderRepo
         return StopAndWaitSenderAction.Wait;
     }
 
-    private StopAndWaitSenderAction Tick(StopAndWaitSender sender, SourceFile file)
+    private StopAndWaitSenderAction HandleAckTimeoutIfDue(StopAndWaitSender sender, SourceFile file)
     {
         var action = sender.Tick(MonotonicClock.Now);
         if (action == StopAndWaitSenderAction.Wait)
@@ -109,8 +109,8 @@ internal sealed class StopAndWaitSendLoop(UdpPort port, Peer server, ISenderRepo
         // The timeout line announces a retry, so it is not printed after the last attempt.
         reporter.WriteStopAndWaitStatusLine(
             action == StopAndWaitSenderAction.TimedOut
-                ? StopAndWaitClientConsoleText.RetriesExhausted
-                : StopAndWaitClientConsoleText.TimeoutRetrying
+                ? StopAndWaitClientConsoleText.RetriesExhaustedLine
+                : StopAndWaitClientConsoleText.TimeoutRetryingLine
         );
         return ExecuteAction(sender, action, file);
     }

@@ -11,7 +11,7 @@ internal static partial class AtomicRename
     private const int AtFdCwd = -100;
 
     /// <summary>RENAME_NOREPLACE.</summary>
-    private const uint RenameNoReplace = 1;
+    private const uint RenameNoReplaceFlag = 1;
 
     /// <summary>EEXIST.</summary>
     private const int FileExistsErrno = 17;
@@ -22,7 +22,7 @@ internal static partial class AtomicRename
     /// <summary>Renames a file unless the new name is taken, by whatever it may be.</summary>
     /// <returns>False when it is taken.</returns>
     /// <exception cref="IOException">It cannot be renamed.</exception>
-    public static bool TryMove(string from, string to)
+    public static bool TryMoveWithoutOverwrite(string from, string to)
     {
         if (!OperatingSystem.IsLinux())
         {
@@ -31,7 +31,7 @@ internal static partial class AtomicRename
 
         try
         {
-            if (Rename(AtFdCwd, from, AtFdCwd, to, RenameNoReplace) == 0)
+            if (Rename(AtFdCwd, from, AtFdCwd, to, RenameNoReplaceFlag) == 0)
             {
                 return true;
             }
@@ -48,7 +48,7 @@ internal static partial class AtomicRename
 
         // A file system that does not know this flag mostly knows a second name for one file, and a very old one
         // neither.
-        if (Link(from, to) == 0)
+        if (CreateHardLink(from, to) == 0)
         {
             File.Delete(from);
             return true;
@@ -112,5 +112,5 @@ internal static partial class AtomicRename
     private static partial int Rename(string from, string to);
 
     [LibraryImport("libc", EntryPoint = "link", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Link(string from, string to);
+    private static partial int CreateHardLink(string from, string to);
 }

@@ -4,8 +4,8 @@ using System.Collections.Concurrent;
 namespace Ordo.Transfer.Storage;
 
 /// <summary>What became of a file.</summary>
-/// <param name="Name">The name it got; null when the disk could not take it.</param>
-internal readonly record struct FileWriteResult(long SessionId, string? Name, string? Error);
+/// <param name="StoredName">The name it got; null when the disk could not take it.</param>
+internal readonly record struct FileWriteResult(long SessionId, string? StoredName, string? Error);
 
 /// <summary>Writes received files by a thread of its own, so that a slow disk holds up no datagrams.</summary>
 /// <remarks>
@@ -22,13 +22,13 @@ internal sealed class BackgroundFileWriter : IDisposable
     public const int MaxQueuedBytes = 8 << 20;
 
     /// <summary>What an order takes beside its bytes or its name.</summary>
-    public const int RequestOverhead = 64;
+    public const int RequestOverheadBytes = 64;
 
     private readonly Inbox _inbox;
     private readonly Action _onResultAvailable;
     private readonly BlockingCollection<WriteRequest> _requests = [];
     private readonly ConcurrentQueue<FileWriteResult> _results = new();
-    private readonly Dictionary<long, PendingFile> _files = [];
+    private readonly Dictionary<long, PendingFile> _pendingFilesBySessionId = [];
     private readonly Thread _thread;
     private long _queuedBytes;
 
@@ -66,7 +66,7 @@ internal sealed class BackgroundFileWriter : IDisposable
 
     /// <summary>Takes over the next bytes of a file.</summary>
     /// <returns>False when too much waits for the disk.</returns>
-    public bool TryWrite(long sessionId, ReadOnlySpan<byte> bytes)
+    public bool TryEnqueueWrite(long sessionId, ReadOnlySpan<byte> bytes)
     {
         var request = new WriteRequest(RequestKind.Write, sessionId, null, null, bytes.Length);
         if (!HasCapacityFor(request))
@@ -91,7 +91,7 @@ internal sealed class BackgroundFileWriter : IDisposable
     /// <summary>
     /// Removes day-old leftovers of broken transfers; when too much waits for the disk, they stay until the next time.
     /// </summary>
-    public void RemoveStalePartialFiles()
+    public void QueueStalePartialFileCleanup()
     {
         var request = new WriteRequest(RequestKind.RemoveStalePartialFiles, 0, null, null, 0);
         if (HasCapacityFor(request))
@@ -128,9 +128,9 @@ internal sealed class BackgroundFileWriter : IDisposable
             }
         }
 
-        foreach (var sessionId in new List<long>(_files.Keys))
+        foreach (var sessionId in new List<long>(_pendingFilesBySessionId.Keys))
         {
-            DiscardFile(_files, sessionId);
+            DiscardFile(_pendingFilesBySessionId, sessionId);
         }
     }
 
@@ -138,13 +138,13 @@ internal sealed class BackgroundFileWriter : IDisposable
     {
         if (request.Kind == RequestKind.Begin)
         {
-            _files.Add(request.SessionId, new PendingFile(request.Name!));
+            _pendingFilesBySessionId.Add(request.SessionId, new PendingFile(request.FileName!));
         }
         else if (request.Kind == RequestKind.RemoveStalePartialFiles)
         {
             _inbox.RemoveStalePartialFiles(DateTime.UtcNow - InboxOptions.StalePartialFileAge);
         }
-        else if (_files.TryGetValue(request.SessionId, out var file))
+        else if (_pendingFilesBySessionId.TryGetValue(request.SessionId, out var file))
         {
             // Otherwise it failed before, and was said to.
             ExecuteRequest(request, file);
@@ -156,26 +156,26 @@ internal sealed class BackgroundFileWriter : IDisposable
         switch (request.Kind)
         {
             case RequestKind.Write:
-                var partial = file.Open(_inbox);
-                partial.Write(file.Length, request.Bytes.AsSpan(0, request.Length));
-                file.Length += request.Length;
+                var partial = file.GetOrCreatePartialFile(_inbox);
+                partial.Write(file.WrittenBytes, request.Bytes.AsSpan(0, request.Length));
+                file.WrittenBytes += request.Length;
                 break;
             case RequestKind.FinishFile:
-                var completed = file.Open(_inbox);
-                completed.CanOverwrite = file.Length > 0; // An empty one takes a single datagram, which anybody can forge.
-                var name = _inbox.PublishFile(completed, file.Name);
-                _files.Remove(request.SessionId);
+                var completed = file.GetOrCreatePartialFile(_inbox);
+                completed.CanReplaceExistingFile = file.WrittenBytes > 0; // An empty one takes a single datagram, which anybody can forge.
+                var name = _inbox.CommitPartialFile(completed, file.Name);
+                _pendingFilesBySessionId.Remove(request.SessionId);
                 PostResult(new FileWriteResult(request.SessionId, name, null));
                 break;
             default:
-                DiscardFile(_files, request.SessionId);
+                DiscardFile(_pendingFilesBySessionId, request.SessionId);
                 break;
         }
     }
 
     private void FailFile(long sessionId, string error)
     {
-        DiscardFile(_files, sessionId);
+        DiscardFile(_pendingFilesBySessionId, sessionId);
         PostResult(new FileWriteResult(sessionId, null, error));
     }
 
@@ -186,11 +186,11 @@ internal sealed class BackgroundFileWriter : IDisposable
     }
 
     private bool HasCapacityFor(WriteRequest request) =>
-        Interlocked.Read(ref _queuedBytes) + request.QueuedSize <= MaxQueuedBytes;
+        Interlocked.Read(ref _queuedBytes) + request.QueueCostBytes <= MaxQueuedBytes;
 
     private void Enqueue(WriteRequest request)
     {
-        Interlocked.Add(ref _queuedBytes, request.QueuedSize);
+        Interlocked.Add(ref _queuedBytes, request.QueueCostBytes);
         _requests.Add(request);
     }
 
@@ -201,7 +201,7 @@ internal sealed class BackgroundFileWriter : IDisposable
             ArrayPool<byte>.Shared.Return(request.Bytes);
         }
 
-        Interlocked.Add(ref _queuedBytes, -request.QueuedSize);
+        Interlocked.Add(ref _queuedBytes, -request.QueueCostBytes);
     }
 
     private static void DiscardFile(Dictionary<long, PendingFile> files, long sessionId)
@@ -215,13 +215,13 @@ internal sealed class BackgroundFileWriter : IDisposable
     private readonly record struct WriteRequest(
         RequestKind Kind,
         long SessionId,
-        string? Name,
+        string? FileName,
         byte[]? Bytes,
         int Length
     )
     {
         /// <summary>What it counts against <see cref="MaxQueuedBytes"/>.</summary>
-        public int QueuedSize => RequestOverhead + Length + ((Name?.Length ?? 0) * sizeof(char));
+        public int QueueCostBytes => RequestOverheadBytes + Length + ((FileName?.Length ?? 0) * sizeof(char));
     }
 
     private sealed class PendingFile(string name)
@@ -230,9 +230,9 @@ internal sealed class BackgroundFileWriter : IDisposable
 
         public string Name { get; } = name;
 
-        public long Length { get; set; }
+        public long WrittenBytes { get; set; }
 
-        public PartialFile Open(Inbox inbox) =>
+        public PartialFile GetOrCreatePartialFile(Inbox inbox) =>
             _partialFile ??= inbox.CreatePartialFile(Name, Guid.NewGuid().ToString("N")[..16]);
 
         public void Delete()

@@ -15,19 +15,19 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
     private const int AtEmptyPath = 0x1000;
 
     /// <summary>STATX_TYPE and STATX_INO.</summary>
-    private const uint TypeAndInodeMask = 0x101;
+    private const uint StatxTypeAndInodeMask = 0x101;
 
     /// <summary>The bytes of struct statx (statx(2)), the same on every architecture.</summary>
-    private const int StatxSize = 256;
+    private const int StatxStructSize = 256;
 
     /// <summary>Where stx_mode stands in it.</summary>
-    private const int ModeOffset = 28;
+    private const int StatxModeOffset = 28;
 
     /// <summary>Where stx_ino stands in it.</summary>
-    private const int InodeOffset = 32;
+    private const int StatxInodeOffset = 32;
 
     /// <summary>Where stx_dev_major and stx_dev_minor stand in it.</summary>
-    private const int DeviceOffset = 136;
+    private const int StatxDeviceOffset = 136;
 
     /// <summary>S_IFMT: the bits of the mode that are the type.</summary>
     private const int FileTypeMask = 0xF000;
@@ -41,8 +41,8 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
     /// <returns>Null where the system does not tell, or there is no such file.</returns>
     public static FileStatus? FromPath(string path)
     {
-        Span<byte> status = stackalloc byte[StatxSize];
-        return OperatingSystem.IsLinux() && Statx(AtFdCwd, path, flags: 0, TypeAndInodeMask, status) == 0
+        Span<byte> status = stackalloc byte[StatxStructSize];
+        return OperatingSystem.IsLinux() && Statx(AtFdCwd, path, flags: 0, StatxTypeAndInodeMask, status) == 0
             ? Parse(status)
             : null;
     }
@@ -56,17 +56,17 @@ internal readonly partial record struct FileStatus(bool IsRegularFile, ulong Dev
             return File.Exists(path);
         }
 
-        Span<byte> status = stackalloc byte[StatxSize];
-        return Statx(file, "", AtEmptyPath, TypeAndInodeMask, status) == 0
+        Span<byte> status = stackalloc byte[StatxStructSize];
+        return Statx(file, "", AtEmptyPath, StatxTypeAndInodeMask, status) == 0
             ? FromPath(path) == Parse(status)
             : File.Exists(path);
     }
 
     private static FileStatus Parse(ReadOnlySpan<byte> status) =>
         new(
-            (MemoryMarshal.Read<ushort>(status[ModeOffset..]) & FileTypeMask) == RegularFileType,
-            MemoryMarshal.Read<ulong>(status[DeviceOffset..]),
-            MemoryMarshal.Read<ulong>(status[InodeOffset..])
+            (MemoryMarshal.Read<ushort>(status[StatxModeOffset..]) & FileTypeMask) == RegularFileType,
+            MemoryMarshal.Read<ulong>(status[StatxDeviceOffset..]),
+            MemoryMarshal.Read<ulong>(status[StatxInodeOffset..])
         );
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]

@@ -28,7 +28,7 @@ internal sealed class Inbox
     /// <summary>Creates the directory when it is missing, and removes what crashes left there a while ago.</summary>
     /// <exception cref="IOException">There can be no such directory.</exception>
     /// <exception cref="UnauthorizedAccessException">This user may not.</exception>
-    public static Inbox Open(InboxOptions options)
+    public static Inbox OpenAndRemoveStaleFiles(InboxOptions options)
     {
         var inbox = new Inbox(options);
         if (options.Fsync)
@@ -48,19 +48,19 @@ internal sealed class Inbox
 
     public DiskSpaceTracker DiskSpaceTracker { get; }
 
-    /// <summary>Sets room aside for a file, until <see cref="ReleaseDiskSpace"/>.</summary>
+    /// <summary>Sets room aside for a file, until <see cref="ReleaseDiskReservation"/>.</summary>
     /// <param name="error">Why there is none, as the end of a sentence for whoever runs the receiver.</param>
     public bool TryReserveDiskSpace(long size, out string error) =>
         DiskSpaceTracker.TryReserve(size, existingBytes: 0, out error, out _);
 
-    public void ReleaseDiskSpace(long size) => DiskSpaceTracker.AdjustReservation(size, 0);
+    public void ReleaseDiskReservation(long size) => DiskSpaceTracker.AdjustReservation(size, 0);
 
     /// <summary>Where a partial file lies.</summary>
     /// <param name="name">The name that it is to get, or its last component.</param>
     /// <param name="identity">
     /// What tells it from others of that name: letters and digits, the same for the same upload.
     /// </param>
-    public string GetPartialPath(string name, string identity)
+    public string GetPartialFilePath(string name, string identity)
     {
         var suffix = $".{identity}{FileNameValidator.PartialFileSuffix}";
         return Path.Combine(Directory, $".{TruncateUtf8(name, byte.MaxValue - 1 - suffix.Length)}{suffix}");
@@ -69,7 +69,7 @@ internal sealed class Inbox
     /// <summary>Creates a partial file.</summary>
     /// <exception cref="IOException">It cannot be created, or there is one already.</exception>
     public PartialFile CreatePartialFile(string name, string identity) =>
-        PartialFile.Create(GetPartialPath(name, identity));
+        PartialFile.Create(GetPartialFilePath(name, identity));
 
     /// <summary>Opens the partial file of an upload that may go on, or creates it.</summary>
     /// <returns>
@@ -77,7 +77,7 @@ internal sealed class Inbox
     /// </returns>
     public PartialFile? TryOpenOrCreatePartialFile(string name, string identity)
     {
-        var path = GetPartialPath(name, identity);
+        var path = GetPartialFilePath(name, identity);
         try
         {
             var info = new FileInfo(path);
@@ -121,11 +121,11 @@ internal sealed class Inbox
     /// The path it got below the directory, with <c>.1</c>, <c>.2</c>, … behind the name when that was taken.
     /// </returns>
     /// <exception cref="IOException">It cannot be renamed; the partial file is still there.</exception>
-    public string PublishFile(PartialFile partial, params ReadOnlySpan<string> components)
+    public string CommitPartialFile(PartialFile partial, params ReadOnlySpan<string> components)
     {
         if (_options.Fsync)
         {
-            partial.Flush();
+            partial.FlushToDisk();
         }
 
         // It is closed only then: who opens a file that nobody has takes it for his own.
@@ -142,7 +142,7 @@ internal sealed class Inbox
 
     private string MoveToFinalPath(PartialFile partial, string requestedPath)
     {
-        if (ShouldOverwrite(requestedPath) && partial.CanOverwrite)
+        if (ShouldOverwrite(requestedPath) && partial.CanReplaceExistingFile)
         {
             AtomicRename.Replace(partial.FullPath, requestedPath);
             return requestedPath;
@@ -151,7 +151,7 @@ internal sealed class Inbox
         for (var number = 0; number <= MaxDuplicateNameSuffix; number++)
         {
             var to = AppendNumberSuffix(requestedPath, number);
-            if (AtomicRename.TryMove(partial.FullPath, to))
+            if (AtomicRename.TryMoveWithoutOverwrite(partial.FullPath, to))
             {
                 return to;
             }
@@ -191,12 +191,12 @@ internal sealed class Inbox
         {
             if (File.GetLastWriteTimeUtc(path) < cutoff)
             {
-                TryDeleteFile(path);
+                DeletePartialFileIfUnused(path);
             }
         }
     }
 
-    private static void TryDeleteFile(string path)
+    private static void DeletePartialFileIfUnused(string path)
     {
         try
         {

@@ -15,7 +15,7 @@ internal sealed class PartialFile : IDisposable
     public string FullPath { get; }
 
     /// <summary>Whether it may take the place of another, where that is asked for.</summary>
-    public bool CanOverwrite { get; set; } = true;
+    public bool CanReplaceExistingFile { get; set; } = true;
 
     /// <summary>Its length in bytes.</summary>
     public long Length => RandomAccess.GetLength(_handle);
@@ -75,7 +75,7 @@ internal sealed class PartialFile : IDisposable
     }
 
     /// <summary>Brings what was written to the disk itself.</summary>
-    public void Flush() => RandomAccess.FlushToDisk(_handle);
+    public void FlushToDisk() => RandomAccess.FlushToDisk(_handle);
 
     public void Delete()
     {

@@ -20,10 +20,10 @@ internal static unsafe partial class LinuxSockets
     /// <summary>
     /// UDP_SEGMENT: a message is cut into datagrams of the given size by the system, or by the network card.
     /// </summary>
-    public const int UdpSegment = 103;
+    public const int UdpSegmentOption = 103;
 
     /// <summary>UDP_GRO: datagrams of one sender and one size come as one message, with their size.</summary>
-    public const int UdpGro = 104;
+    public const int UdpGroOption = 104;
 
     /// <summary>IPPROTO_IPV6.</summary>
     public const int IpProtoIpv6 = 41;

@@ -28,7 +28,7 @@ internal static class GrpcClientCommand
                     Console.Out,
                     StandardError.WriteLine
                 );
-                return await session.RunAsync(shutdown.Token) ? 0 : CommandException.FailureExitCode;
+                return await session.RunAsync(shutdown.ShutdownToken) ? 0 : CommandException.FailureExitCode;
             }
         );
         return command;

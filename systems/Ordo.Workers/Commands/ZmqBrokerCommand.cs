@@ -52,10 +52,10 @@ internal static class ZmqBrokerCommand
     {
         if (
             new HashSet<int>([
-                ports.ClientInputPort,
-                ports.ClientOutputPort,
-                ports.WorkerInputPort,
-                ports.WorkerOutputPort,
+                ports.PortFromClients,
+                ports.PortToClients,
+                ports.PortToWorkers,
+                ports.PortFromWorkers,
             ]).Count < 4
         )
         {
@@ -64,10 +64,10 @@ internal static class ZmqBrokerCommand
 
         LibzmqLoader.EnsureLoaded();
         await using var printer = new LinePrinter(Console.Out);
-        using var broker = new BrokerHost(ports, echoAll, printer.Print, TimeProvider.System);
+        using var broker = new BrokerHost(ports, echoAll, printer.EnqueueLine, TimeProvider.System);
         using var shutdown = new ShutdownSignals(broker.Stop);
         StandardError.WriteLine(
-            $"the broker listens on {ports.Host}: {ports.ClientInputPort} {ports.ClientOutputPort} {ports.WorkerInputPort} {ports.WorkerOutputPort}."
+            $"the broker listens on {ports.Host}: {ports.PortFromClients} {ports.PortToClients} {ports.PortToWorkers} {ports.PortFromWorkers}."
         );
         broker.Run();
         return 0;

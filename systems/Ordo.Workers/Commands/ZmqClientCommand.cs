@@ -48,12 +48,12 @@ internal static class ZmqClientCommand
         );
         using var shutdown = new ShutdownSignals(client.Stop);
         client.Run();
-        if (client.IsStopped)
+        if (client.IsStopRequested)
         {
             Console.Out.WriteLine("Terminating client");
             return 0;
         }
 
-        return client.HasFailed ? CommandException.FailureExitCode : 0;
+        return client.HasUndeliveredLines ? CommandException.FailureExitCode : 0;
     }
 }

@@ -28,13 +28,13 @@ internal sealed class CombinedTextService(CancellationToken stopping) : Service.
         DuplexStreamHandler.RunAsync(
             requestStream,
             responseStream,
-            number => CreateResponse(number.Number_),
+            number => CreateIsPrimeResponse(number.Number_),
             context.CancellationToken,
             stopping
         );
 
     /// <summary>The answer in both forms: field 1 is a number or a text, by client; each skips the other.</summary>
-    internal static IsPrimeResponse CreateResponse(int number)
+    internal static IsPrimeResponse CreateIsPrimeResponse(int number)
     {
         var text = IsPrimeService.CreateResponse(number);
         var response = IsPrimeResponse.Parser.ParseFrom(text.ToByteArray());

@@ -8,7 +8,7 @@ namespace Ordo.Workers.Grpc;
 internal sealed class GrpcServer : IAsyncDisposable
 {
     /// <summary>A user who ends the server waits for that; only a client that reads nothing takes so long.</summary>
-    private static readonly TimeSpan DefaultCloseTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DefaultShutdownTimeout = TimeSpan.FromSeconds(2);
 
     private readonly KestrelHost _host;
 
@@ -28,12 +28,12 @@ internal sealed class GrpcServer : IAsyncDisposable
         TimeSpan? closeTimeout = null
     )
     {
-        var host = new KestrelHost(closeTimeout: closeTimeout ?? DefaultCloseTimeout);
+        var host = new KestrelHost(closeTimeout: closeTimeout ?? DefaultShutdownTimeout);
         host.ListenGrpc(address);
         host.AddGrpcService(new ReverseService(), GrpcServiceLimits.MaxMessageBytes);
         host.AddGrpcService(new SplitService(), GrpcServiceLimits.MaxMessageBytes);
-        host.AddGrpcService(new IsPrimeService(host.Stopping), GrpcServiceLimits.MaxMessageBytes);
-        host.AddGrpcService(new CombinedTextService(host.Stopping), GrpcServiceLimits.MaxMessageBytes);
+        host.AddGrpcService(new IsPrimeService(host.StoppingToken), GrpcServiceLimits.MaxMessageBytes);
+        host.AddGrpcService(new CombinedTextService(host.StoppingToken), GrpcServiceLimits.MaxMessageBytes);
         try
         {
             await host.StartAsync(cancellation);

@@ -107,12 +107,12 @@ internal static class PrimeClient
 
             length += bytesRead;
             text = Encoding.UTF8.GetString(buffer, 0, length).Trim(); // The new line of the answer before may stand first.
-        } while (length < MaxResponseBytes && WaitForMoreData(socket, number, text));
+        } while (length < MaxResponseBytes && WaitIfResponseIncomplete(socket, number, text));
         return LineSanitizer.Sanitize(text);
     }
 
     /// <summary>Decides whether the text received so far is only part of the answer. It may wait for more.</summary>
-    private static bool WaitForMoreData(Socket socket, long number, string text)
+    private static bool WaitIfResponseIncomplete(Socket socket, long number, string text)
     {
         if (text.Length == 0)
         {

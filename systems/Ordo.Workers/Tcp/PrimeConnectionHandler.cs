@@ -14,7 +14,7 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     private const int BufferSize = 16 * 1024;
 
     private readonly byte[] _receiveBuffer = new byte[BufferSize];
-    private readonly ArrayBufferWriter<byte> _responses = new(BufferSize + PrimeResponseWriter.MaxResponseLength);
+    private readonly ArrayBufferWriter<byte> _responseBuffer = new(BufferSize + PrimeResponseWriter.MaxResponseLength);
 
     private static Instant Now => new(TimeProvider.System.GetElapsedTime(0).Ticks / TimeSpan.TicksPerMicrosecond);
 
@@ -36,7 +36,7 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     /// <returns>False at the end of the connection.</returns>
     private bool ReceiveRequests()
     {
-        if (framing.Deadline != Instant.DistantFuture && !WaitForData())
+        if (framing.PendingRequestIdleDeadline != Instant.DistantFuture && !WaitForData())
         {
             framing.Tick(Now);
             return true;
@@ -58,7 +58,7 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     /// </summary>
     private bool WaitForData()
     {
-        var milliseconds = Math.Max(0, Math.Ceiling((framing.Deadline - Now).TotalMilliseconds));
+        var milliseconds = Math.Max(0, Math.Ceiling((framing.PendingRequestIdleDeadline - Now).TotalMilliseconds));
         return client.Poll(TimeSpan.FromMilliseconds(milliseconds), SelectMode.SelectRead);
     }
 
@@ -66,8 +66,8 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
     {
         while (!stop.IsCancellationRequested && framing.TryDequeueRequest(out var request))
         {
-            PrimeResponseWriter.Write(request, format, _responses);
-            if (_responses.WrittenCount >= BufferSize)
+            PrimeResponseWriter.TestPrimalityAndWrite(request, format, _responseBuffer);
+            if (_responseBuffer.WrittenCount >= BufferSize)
             {
                 FlushResponses();
             }
@@ -78,11 +78,11 @@ internal sealed class PrimeConnectionHandler(Socket client, IRequestFraming fram
 
     private void FlushResponses()
     {
-        for (var remaining = _responses.WrittenSpan; !remaining.IsEmpty; )
+        for (var remaining = _responseBuffer.WrittenSpan; !remaining.IsEmpty; )
         {
             remaining = remaining[client.Send(remaining)..];
         }
 
-        _responses.ResetWrittenCount();
+        _responseBuffer.ResetWrittenCount();
     }
 }

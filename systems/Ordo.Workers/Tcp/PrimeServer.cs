@@ -56,7 +56,7 @@ internal sealed class PrimeServer : IDisposable
     /// <summary>Begins to listen; nobody is answered before <see cref="Run"/>.</summary>
     /// <param name="print">Takes the lines of its console; must not block.</param>
     /// <exception cref="SocketException">The address is taken, or none of this machine.</exception>
-    public static PrimeServer Listen(PrimeServerOptions options, Action<string> print)
+    public static PrimeServer CreateAndListen(PrimeServerOptions options, Action<string> print)
     {
         var listener = new Socket(options.ListenEndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
@@ -112,10 +112,10 @@ internal sealed class PrimeServer : IDisposable
     private void WarmUp()
     {
         using var socket = new Socket(_options.ListenEndPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-        ConfigureSocket(socket);
+        ConfigureClientSocket(socket);
         foreach (var request in (PrimeRequest[])[new PrimeRequest(long.MaxValue), PrimeRequest.Invalid])
         {
-            PrimeResponseWriter.Write(request, _options.ResponseFormat, new ArrayBufferWriter<byte>());
+            PrimeResponseWriter.TestPrimalityAndWrite(request, _options.ResponseFormat, new ArrayBufferWriter<byte>());
         }
     }
 
@@ -212,7 +212,7 @@ internal sealed class PrimeServer : IDisposable
         {
             try
             {
-                ConfigureSocket(client);
+                ConfigureClientSocket(client);
                 new PrimeConnectionHandler(
                     client,
                     _options.UseBinaryFraming ? new BinaryFraming() : new TextFraming(),
@@ -240,7 +240,7 @@ internal sealed class PrimeServer : IDisposable
         }
     }
 
-    private static void ConfigureSocket(Socket client)
+    private static void ConfigureClientSocket(Socket client)
     {
         client.NoDelay = true;
         client.SendTimeout = SendTimeoutMs;

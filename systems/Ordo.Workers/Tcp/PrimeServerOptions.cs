@@ -8,7 +8,7 @@ namespace Ordo.Workers.Tcp;
 internal sealed record PrimeServerOptions(IPEndPoint ListenEndPoint)
 {
     /// <summary>The original has three.</summary>
-    public const int DefaultWorkers = 3;
+    public const int DefaultWorkerCount = 3;
 
     /// <summary>Two clients at least are served at the same time.</summary>
     public const int MinWorkers = 2;
@@ -17,7 +17,7 @@ internal sealed record PrimeServerOptions(IPEndPoint ListenEndPoint)
     public const int MaxWorkers = 1024;
 
     /// <summary>Threads, each of which serves one connection at a time. Default 3; 2 to 1024.</summary>
-    public int WorkerCount { get; init; } = DefaultWorkers;
+    public int WorkerCount { get; init; } = DefaultWorkerCount;
 
     /// <summary>Whether numbers come as four bytes instead of text.</summary>
     public bool UseBinaryFraming { get; init; }

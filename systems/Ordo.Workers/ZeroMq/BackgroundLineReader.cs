@@ -9,41 +9,45 @@ internal sealed class BackgroundLineReader
     private const int MaxQueuedLines = 10_000;
 
     private readonly object _lock = new(); // A Lock cannot be waited on.
-    private readonly Queue<string> _lines = new();
-    private bool _isAtEnd;
-    private long _lineCount;
+    private readonly Queue<string> _queuedLines = new();
+    private bool _hasInputEnded;
+    private long _totalLinesRead;
 
     /// <summary>Begins to read; the thread ends with the input, or with the process.</summary>
     /// <param name="onLineRead">Is called by that thread after each line, and after the last.</param>
     public BackgroundLineReader(TextReader input, Action onLineRead)
     {
-        var thread = new Thread(() => ReadAll(input, onLineRead)) { IsBackground = true, Name = "stdin reader" };
+        var thread = new Thread(() => ReadAndEnqueueAllLines(input, onLineRead))
+        {
+            IsBackground = true,
+            Name = "stdin reader",
+        };
         thread.Start();
     }
 
     /// <summary>How many lines were read.</summary>
-    public long LineCount => Interlocked.Read(ref _lineCount);
+    public long TotalLinesRead => Interlocked.Read(ref _totalLinesRead);
 
     /// <summary>Whether the last line was read.</summary>
-    public bool IsAtEnd
+    public bool HasInputEnded
     {
         get
         {
             lock (_lock)
             {
-                return _isAtEnd;
+                return _hasInputEnded;
             }
         }
     }
 
     /// <summary>Whether no line that was read waits.</summary>
-    public bool IsEmpty
+    public bool IsQueueEmpty
     {
         get
         {
             lock (_lock)
             {
-                return _lines.Count == 0;
+                return _queuedLines.Count == 0;
             }
         }
     }
@@ -52,40 +56,40 @@ internal sealed class BackgroundLineReader
     {
         lock (_lock)
         {
-            var hasLine = _lines.TryDequeue(out line);
+            var hasLine = _queuedLines.TryDequeue(out line);
             Monitor.Pulse(_lock);
             return hasLine;
         }
     }
 
-    private void ReadAll(TextReader input, Action onLineRead)
+    private void ReadAndEnqueueAllLines(TextReader input, Action onLineRead)
     {
         string? line;
         do
         {
             line = input.ReadLine();
-            Enqueue(line);
+            EnqueueLineOrMarkEnd(line);
             onLineRead();
         } while (line is not null);
     }
 
-    private void Enqueue(string? line)
+    private void EnqueueLineOrMarkEnd(string? line)
     {
         lock (_lock)
         {
-            while (_lines.Count >= MaxQueuedLines)
+            while (_queuedLines.Count >= MaxQueuedLines)
             {
                 Monitor.Wait(_lock);
             }
 
             if (line is null)
             {
-                _isAtEnd = true;
+                _hasInputEnded = true;
             }
             else
             {
-                _lines.Enqueue(line);
-                _lineCount++;
+                _queuedLines.Enqueue(line);
+                _totalLinesRead++;
             }
         }
     }

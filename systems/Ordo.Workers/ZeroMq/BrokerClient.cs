@@ -30,9 +30,9 @@ internal sealed class BrokerClient : IDisposable
     private readonly ZmqConnection _requestConnection;
     private readonly BackgroundLineReader _inputReader;
     private byte[]? _unacknowledgedLine; // What is not acknowledged yet.
-    private Instant? _lastSendConnectionStartedAt;
+    private Instant? _connectedSinceAtLastSend;
     private long _requestNumber;
-    private long _observedLineCount;
+    private long _observedInputLineCount;
     private Instant _lastActivityAt;
     private bool _hasInputEnded;
 
@@ -51,25 +51,25 @@ internal sealed class BrokerClient : IDisposable
         (_console, _log) = (console, log);
         _loop = new ZmqEventLoop(time);
         _subscriberConnection = new ZmqConnection(_loop, outputEndpoint, CreateSubscriberSocket, HandleBroadcast, Log);
-        _requestConnection = new ZmqConnection(_loop, inputEndpoint, CreateRequestSocket, HandleReply, Log);
+        _requestConnection = new ZmqConnection(_loop, inputEndpoint, CreateRequestSocket, HandleAcknowledgment, Log);
         _inputReader = new BackgroundLineReader(input, _loop.Wake);
     }
 
     /// <summary>Whether it was ended by <see cref="Stop"/>.</summary>
-    public bool IsStopped { get; private set; }
+    public bool IsStopRequested { get; private set; }
 
     /// <summary>Whether something that was typed was not sent, or not acknowledged.</summary>
-    public bool HasFailed { get; private set; }
+    public bool HasUndeliveredLines { get; private set; }
 
     private Instant ExitDeadline =>
         _hasInputEnded
             ? _lastActivityAt
-                + (_unacknowledgedLine is null && _inputReader.IsEmpty ? BroadcastDrainTimeout : FinalAckTimeout)
+                + (_unacknowledgedLine is null && _inputReader.IsQueueEmpty ? BroadcastDrainTimeout : FinalAckTimeout)
             : Instant.DistantFuture;
 
     /// <summary>When what waits is to be sent; never, while its socket is to say when there is room.</summary>
     private Instant NextSendTime =>
-        (_unacknowledgedLine is null && _inputReader.IsEmpty) || _requestConnection.PollSource.IsWaitingToSend
+        (_unacknowledgedLine is null && _inputReader.IsQueueEmpty) || _requestConnection.PollSource.IsWaitingToSend
             ? Instant.DistantFuture
             : GetEarliestSendTime() ?? Instant.DistantFuture;
 
@@ -89,7 +89,7 @@ internal sealed class BrokerClient : IDisposable
     /// <summary>Ends it soon. Any thread may.</summary>
     public void Stop()
     {
-        IsStopped = true;
+        IsStopRequested = true;
         _loop.Stop();
     }
 
@@ -118,7 +118,7 @@ internal sealed class BrokerClient : IDisposable
     /// When the next line may be sent, or the last one again; null while a connection or an acknowledgement is missing.
     /// </summary>
     private Instant? GetEarliestSendTime() =>
-        _requestConnection.ConnectedSince is { } connectedSince && connectedSince != _lastSendConnectionStartedAt
+        _requestConnection.ConnectedSince is { } connectedSince && connectedSince != _connectedSinceAtLastSend
             ? _subscriberConnection.ConnectedSince + SubscriptionPropagationDelay
             : null;
 
@@ -127,9 +127,9 @@ internal sealed class BrokerClient : IDisposable
         _subscriberConnection.Tick();
         _requestConnection.Tick();
         _requestConnection.PollSource.IsWaitingToSend = false;
-        if (_inputReader.LineCount != _observedLineCount)
+        if (_inputReader.TotalLinesRead != _observedInputLineCount)
         {
-            _observedLineCount = _inputReader.LineCount;
+            _observedInputLineCount = _inputReader.TotalLinesRead;
             _console.OnLineEntered();
             _console.ShowPrompt();
         }
@@ -143,11 +143,11 @@ internal sealed class BrokerClient : IDisposable
                 line,
             ]);
             _requestConnection.PollSource.IsWaitingToSend = !isSent;
-            _lastSendConnectionStartedAt = isSent ? _requestConnection.ConnectedSince : null;
+            _connectedSinceAtLastSend = isSent ? _requestConnection.ConnectedSince : null;
             _lastActivityAt = _loop.Now;
         }
 
-        if (_inputReader.IsAtEnd && !_hasInputEnded)
+        if (_inputReader.HasInputEnded && !_hasInputEnded)
         {
             (_hasInputEnded, _lastActivityAt) = (true, _loop.Now);
         }
@@ -161,9 +161,9 @@ internal sealed class BrokerClient : IDisposable
 
     private void ReportUnacknowledgedLines()
     {
-        if (_unacknowledgedLine is not null || !_inputReader.IsEmpty)
+        if (_unacknowledgedLine is not null || !_inputReader.IsQueueEmpty)
         {
-            HasFailed = true;
+            HasUndeliveredLines = true;
             Log($"no broker took all lines within {FinalAckTimeout.TotalSeconds} s after the end of the input.");
         }
     }
@@ -181,7 +181,7 @@ internal sealed class BrokerClient : IDisposable
 
             if (bytes.Length > 0)
             {
-                HasFailed = true;
+                HasUndeliveredLines = true;
                 Log(
                     $"the line has {bytes.Length} bytes, and at most {ZmqLimits.MaxFrameBytes} are taken; it was not sent."
                 );
@@ -192,14 +192,14 @@ internal sealed class BrokerClient : IDisposable
     }
 
     /// <summary>The broker answered, whatever it says; an answer to an earlier line says nothing.</summary>
-    private void HandleReply(byte[][] message)
+    private void HandleAcknowledgment(byte[][] message)
     {
         if (
             message is [var number, [], _, ..]
             && number.AsSpan().SequenceEqual(MessageText.Encode($"{_requestNumber}"))
         )
         {
-            (_unacknowledgedLine, _lastSendConnectionStartedAt, _lastActivityAt) = (null, null, _loop.Now);
+            (_unacknowledgedLine, _connectedSinceAtLastSend, _lastActivityAt) = (null, null, _loop.Now);
         }
     }
 
@@ -207,7 +207,7 @@ internal sealed class BrokerClient : IDisposable
     {
         if (message is [var frame] && MessageText.TryDecode(frame) is { } text)
         {
-            _console.WriteLine(MessageText.Sanitize(text));
+            _console.WriteLine(MessageText.SanitizeForConsole(text));
         }
     }
 

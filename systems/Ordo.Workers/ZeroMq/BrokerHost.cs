@@ -7,10 +7,10 @@ namespace Ordo.Workers.ZeroMq;
 /// <summary>Where a broker listens.</summary>
 internal sealed record BrokerEndpoints(
     string Host,
-    int ClientInputPort,
-    int ClientOutputPort,
-    int WorkerInputPort,
-    int WorkerOutputPort
+    int PortFromClients,
+    int PortToClients,
+    int PortToWorkers,
+    int PortFromWorkers
 );
 
 /// <summary>The broker on its four ports: one loop that owns the sockets and the machine.</summary>
@@ -20,9 +20,9 @@ internal sealed class BrokerHost : IDisposable
     private readonly Broker _broker;
     private readonly Action<string> _print;
     private readonly List<ZmqSocket> _sockets = [];
-    private readonly ZmqSocket _clientInputSocket;
-    private readonly ZmqSocket _clientOutputSocket;
-    private readonly ZmqSocket _workerInputSocket;
+    private readonly ZmqSocket _clientRequestSocket;
+    private readonly ZmqSocket _clientPublisherSocket;
+    private readonly ZmqSocket _workerPublisherSocket;
 
     /// <summary>Listens on the four ports.</summary>
     /// <param name="ports">Where; port 0 is a free one.</param>
@@ -39,13 +39,13 @@ internal sealed class BrokerHost : IDisposable
         {
             // Like REP, this ROUTER answers one after the other; but it also hears of clients that send more than one
             // frame.
-            _clientInputSocket = CreateBoundSocket(ZmqSocketType.Router, ports.Host, ports.ClientInputPort);
-            ClientInputEndpoint = _clientInputSocket.GetLastEndpoint();
-            _clientOutputSocket = CreateBoundSocket(ZmqSocketType.Publisher, ports.Host, ports.ClientOutputPort);
-            _workerInputSocket = CreateBoundSocket(ZmqSocketType.Publisher, ports.Host, ports.WorkerInputPort);
-            var workerOutputSocket = CreateBoundSocket(ZmqSocketType.Subscriber, ports.Host, ports.WorkerOutputPort);
+            _clientRequestSocket = CreateBoundSocket(ZmqSocketType.Router, ports.Host, ports.PortFromClients);
+            ClientRequestEndpoint = _clientRequestSocket.GetBoundEndpoint();
+            _clientPublisherSocket = CreateBoundSocket(ZmqSocketType.Publisher, ports.Host, ports.PortToClients);
+            _workerPublisherSocket = CreateBoundSocket(ZmqSocketType.Publisher, ports.Host, ports.PortToWorkers);
+            var workerOutputSocket = CreateBoundSocket(ZmqSocketType.Subscriber, ports.Host, ports.PortFromWorkers);
             workerOutputSocket.Subscribe([]);
-            _loop.AddSocket(_clientInputSocket, message => ExecuteEffects(_broker.HandleClientMessage(message)));
+            _loop.AddSocket(_clientRequestSocket, message => ExecuteEffects(_broker.HandleClientMessage(message)));
             _loop.AddSocket(workerOutputSocket, message => ExecuteEffects(Broker.HandleWorkerMessage(message)));
         }
         catch
@@ -55,7 +55,7 @@ internal sealed class BrokerHost : IDisposable
         }
     }
 
-    public string ClientInputEndpoint { get; }
+    public string ClientRequestEndpoint { get; }
 
     /// <summary>Runs until <see cref="Stop"/>.</summary>
     public void Run() => _loop.Run(static () => { }, static () => Instant.DistantFuture);
@@ -99,13 +99,13 @@ internal sealed class BrokerHost : IDisposable
         switch (effect)
         {
             case BrokerEffect.ReplyToClient(var frames):
-                _clientInputSocket.TrySend(frames);
+                _clientRequestSocket.TrySend(frames);
                 break;
             case BrokerEffect.PublishToClients(var text):
-                _clientOutputSocket.TrySend(text);
+                _clientPublisherSocket.TrySend(text);
                 break;
             case BrokerEffect.PublishToWorkers(var line):
-                _workerInputSocket.TrySend(line);
+                _workerPublisherSocket.TrySend(line);
                 break;
             case BrokerEffect.PrintLine(var line):
                 _print(line);

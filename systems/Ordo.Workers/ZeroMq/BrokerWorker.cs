@@ -8,15 +8,15 @@ namespace Ordo.Workers.ZeroMq;
 /// </summary>
 internal sealed class BrokerWorker : IDisposable
 {
-    private readonly RequestKeyword _keyword;
+    private readonly RequestKeyword _handledRequestKeyword;
     private readonly Action<string> _log;
     private readonly ZmqEventLoop _loop;
     private readonly ZmqConnection _requestConnection;
     private readonly ZmqConnection _responseConnection;
     private byte[]? _pendingResponse;
-    private bool _hasSubscriber;
-    private bool _isReady;
-    private volatile bool _isStopped;
+    private bool _isBrokerSubscribed;
+    private bool _isConnectedToBroker;
+    private volatile bool _isStopRequested;
 
     /// <summary>Connects to a broker, or waits for one.</summary>
     /// <param name="inputEndpoint">The endpoint that gives requests.</param>
@@ -29,9 +29,15 @@ internal sealed class BrokerWorker : IDisposable
         TimeProvider time
     )
     {
-        (_keyword, _log) = (keyword, log);
+        (_handledRequestKeyword, _log) = (keyword, log);
         _loop = new ZmqEventLoop(time);
-        _responseConnection = new ZmqConnection(_loop, outputEndpoint, CreateResponseSocket, HandleSubscription, log);
+        _responseConnection = new ZmqConnection(
+            _loop,
+            outputEndpoint,
+            CreateResponseSocket,
+            HandleBrokerSubscriptionChange,
+            log
+        );
         _requestConnection = new ZmqConnection(_loop, inputEndpoint, CreateRequestSocket, HandleRequest, log);
     }
 
@@ -42,7 +48,7 @@ internal sealed class BrokerWorker : IDisposable
     /// <summary>Ends it soon, also in the middle of a calculation. Any thread may.</summary>
     public void Stop()
     {
-        _isStopped = true;
+        _isStopRequested = true;
         _loop.Stop();
     }
 
@@ -56,7 +62,7 @@ internal sealed class BrokerWorker : IDisposable
     private ZmqSocket CreateRequestSocket()
     {
         var socket = new ZmqSocket(_loop.Context, ZmqSocketType.Subscriber);
-        socket.Subscribe(_keyword.Bytes);
+        socket.Subscribe(_handledRequestKeyword.Bytes);
         return socket;
     }
 
@@ -65,7 +71,7 @@ internal sealed class BrokerWorker : IDisposable
         var socket = new ZmqSocket(_loop.Context, ZmqSocketType.XPublisher);
         socket.SetOption(ZmqSocketOption.Immediate, 1); // Who subscribed is forgotten with its connection, and named anew with the next.
         socket.SetOption(ZmqSocketOption.Linger, ZmqLimits.LingerMs);
-        _hasSubscriber = false;
+        _isBrokerSubscribed = false;
         return socket;
     }
 
@@ -74,9 +80,9 @@ internal sealed class BrokerWorker : IDisposable
         _requestConnection.Tick();
         _responseConnection.Tick();
         PublishPendingResponse();
-        var wasReady = _isReady;
-        _isReady = _hasSubscriber && _requestConnection.ConnectedSince is not null;
-        if (_isReady && !wasReady)
+        var wasReady = _isConnectedToBroker;
+        _isConnectedToBroker = _isBrokerSubscribed && _requestConnection.ConnectedSince is not null;
+        if (_isConnectedToBroker && !wasReady)
         {
             _log("connected to the broker.");
         }
@@ -84,12 +90,15 @@ internal sealed class BrokerWorker : IDisposable
 
     private void HandleRequest(byte[][] message)
     {
-        if (message is [var line] && WorkerRequestHandler.Handle(line, _keyword, () => _isStopped) is { } response)
+        if (
+            message is [var line]
+            && WorkerRequestHandler.Handle(line, _handledRequestKeyword, () => _isStopRequested) is { } response
+        )
         {
             _pendingResponse = MessageText.Encode(response);
             while (_responseConnection.PollSource.Socket.TryReceive() is { } subscription)
             {
-                HandleSubscription(subscription); // It took a while: perhaps nobody hears the answer any more.
+                HandleBrokerSubscriptionChange(subscription); // It took a while: perhaps nobody hears the answer any more.
             }
 
             PublishPendingResponse();
@@ -97,17 +106,17 @@ internal sealed class BrokerWorker : IDisposable
     }
 
     /// <summary>What a subscriber wants begins with 1, and with 0 when it wants it no more.</summary>
-    private void HandleSubscription(byte[][] message) => _hasSubscriber = message is [[1, ..], ..];
+    private void HandleBrokerSubscriptionChange(byte[][] message) => _isBrokerSubscribed = message is [[1, ..], ..];
 
     /// <summary>Publishes the answer once somebody hears it; until then requests wait at their socket.</summary>
     private void PublishPendingResponse()
     {
-        if (_hasSubscriber && _pendingResponse is not null)
+        if (_isBrokerSubscribed && _pendingResponse is not null)
         {
             _responseConnection.PollSource.Socket.TrySend(_pendingResponse);
             _pendingResponse = null;
         }
 
-        _requestConnection.PollSource.IsPaused = !_hasSubscriber;
+        _requestConnection.PollSource.IsReceivePaused = !_isBrokerSubscribed;
     }
 }

@@ -23,7 +23,7 @@ internal static class LibzmqLoader
 
     private static readonly Lazy<nint> LibraryHandle = new(() =>
     {
-        var library = Load(LibraryNames);
+        var library = LoadFirstAvailable(LibraryNames);
         NativeLibrary.SetDllImportResolver(typeof(Libzmq).Assembly, (name, _, _) =>
             name == Libzmq.LibraryName ? library : 0
         );
@@ -37,7 +37,7 @@ internal static class LibzmqLoader
     public static void EnsureLoaded() => _ = LibraryHandle.Value;
 
     /// <summary>Loads the first that is there.</summary>
-    internal static nint Load(IReadOnlyList<string> names)
+    internal static nint LoadFirstAvailable(IReadOnlyList<string> names)
     {
         foreach (var name in names)
         {

@@ -23,11 +23,11 @@ internal sealed class ZmqConnection : IDisposable
     private readonly string _endpoint;
     private readonly Func<ZmqSocket> _createSocket;
     private readonly Action<string> _log;
-    private readonly ZmqPollSource _monitorSource;
+    private readonly ZmqPollSource _monitorPollSource;
     private ZmqSocketMonitor _monitor;
     private Instant _recreateSocketAt = Instant.DistantFuture;
     private Instant _disconnectWarningAt;
-    private bool _hasWarned;
+    private bool _hasWarnedOfDisconnect;
 
     /// <summary>Connects, or waits for somebody who listens there.</summary>
     /// <param name="createSocket">Makes a socket with all its options; it is not connected yet.</param>
@@ -42,8 +42,8 @@ internal sealed class ZmqConnection : IDisposable
     {
         (_loop, _endpoint, _createSocket, _log) = (loop, endpoint, createSocket, log);
         _disconnectWarningAt = loop.Now + DisconnectWarningDelay;
-        var socket = Connect(out _monitor);
-        _monitorSource = loop.AddSocket(_monitor.EventSocket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
+        var socket = CreateAndConnectSocket(out _monitor);
+        _monitorPollSource = loop.AddSocket(_monitor.EventSocket, HandleMonitorEvent); // Before the messages: an answer comes over a connection that stands.
         PollSource = loop.AddSocket(socket, onMessage);
     }
 
@@ -55,18 +55,18 @@ internal sealed class ZmqConnection : IDisposable
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
     public Instant NextDeadline =>
-        PollSource.IsPaused ? _disconnectWarningAt : Instant.Min(_recreateSocketAt, _disconnectWarningAt);
+        PollSource.IsReceivePaused ? _disconnectWarningAt : Instant.Min(_recreateSocketAt, _disconnectWarningAt);
 
     public void Tick()
     {
-        if (_loop.Now >= _recreateSocketAt && !PollSource.IsPaused) // What waits at a paused socket would be lost with it.
+        if (_loop.Now >= _recreateSocketAt && !PollSource.IsReceivePaused) // What waits at a paused socket would be lost with it.
         {
             RecreateSocket();
         }
 
         if (_loop.Now >= _disconnectWarningAt)
         {
-            (_disconnectWarningAt, _hasWarned) = (Instant.DistantFuture, true);
+            (_disconnectWarningAt, _hasWarnedOfDisconnect) = (Instant.DistantFuture, true);
             _log($"no broker answers at {_endpoint}; it is tried again and again.");
         }
     }
@@ -84,7 +84,9 @@ internal sealed class ZmqConnection : IDisposable
         SetConnected(isConnected: false);
         for (
             var count = 0;
-            count < ZmqLimits.HighWaterMark && !PollSource.IsPaused && PollSource.Socket.TryReceive() is { } message;
+            count < ZmqLimits.HighWaterMark
+                && !PollSource.IsReceivePaused
+                && PollSource.Socket.TryReceive() is { } message;
             count++
         )
         {
@@ -92,11 +94,11 @@ internal sealed class ZmqConnection : IDisposable
         }
 
         Dispose();
-        PollSource.Socket = Connect(out _monitor);
-        _monitorSource.Socket = _monitor.EventSocket;
+        PollSource.Socket = CreateAndConnectSocket(out _monitor);
+        _monitorPollSource.Socket = _monitor.EventSocket;
     }
 
-    private ZmqSocket Connect(out ZmqSocketMonitor monitor)
+    private ZmqSocket CreateAndConnectSocket(out ZmqSocketMonitor monitor)
     {
         var socket = _createSocket();
         monitor = new ZmqSocketMonitor(_loop.Context, socket);
@@ -122,10 +124,11 @@ internal sealed class ZmqConnection : IDisposable
         }
 
         ConnectedSince = isConnected ? _loop.Now : null;
-        _disconnectWarningAt = isConnected || _hasWarned ? Instant.DistantFuture : _loop.Now + DisconnectWarningDelay;
-        if (isConnected && _hasWarned)
+        _disconnectWarningAt =
+            isConnected || _hasWarnedOfDisconnect ? Instant.DistantFuture : _loop.Now + DisconnectWarningDelay;
+        if (isConnected && _hasWarnedOfDisconnect)
         {
-            _hasWarned = false;
+            _hasWarnedOfDisconnect = false;
             _log($"{_endpoint} answers now.");
         }
     }

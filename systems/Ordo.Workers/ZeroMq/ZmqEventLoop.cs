@@ -10,12 +10,12 @@ namespace Ordo.Workers.ZeroMq;
 internal sealed class ZmqEventLoop : IDisposable
 {
     /// <summary>How many messages of one socket are taken before the others have their turn.</summary>
-    private const int MaxBatchSize = 100;
+    private const int MaxReceiveBatchSize = 100;
 
     private readonly List<ZmqPollSource> _pollSources = [];
     private readonly TimeProvider _timeProvider;
     private readonly ZmqWaker _waker;
-    private volatile bool _isStopped;
+    private volatile bool _isStopRequested;
 
     /// <summary>Makes one without sockets.</summary>
     public ZmqEventLoop(TimeProvider time)
@@ -41,15 +41,15 @@ internal sealed class ZmqEventLoop : IDisposable
     /// <param name="getNextDeadline">When the next turn is due if nothing comes.</param>
     public void Run(Action step, Func<Instant> getNextDeadline)
     {
-        while (!_isStopped)
+        while (!_isStopRequested)
         {
             step();
             var ready = WaitForReadySources(getNextDeadline());
-            for (var index = 0; index < ready.Length && !_isStopped; index++)
+            for (var index = 0; index < ready.Length && !_isStopRequested; index++)
             {
                 if (ready[index])
                 {
-                    ReceiveMessageBatch(_pollSources[index]);
+                    ReceiveAndDispatchBatch(_pollSources[index]);
                 }
             }
         }
@@ -61,7 +61,7 @@ internal sealed class ZmqEventLoop : IDisposable
     /// <summary>Ends it soon. Any thread may.</summary>
     public void Stop()
     {
-        _isStopped = true;
+        _isStopRequested = true;
         Wake();
     }
 
@@ -71,11 +71,11 @@ internal sealed class ZmqEventLoop : IDisposable
         Context.Dispose();
     }
 
-    private static void ReceiveMessageBatch(ZmqPollSource source)
+    private static void ReceiveAndDispatchBatch(ZmqPollSource source)
     {
         for (
             var count = 0;
-            count < MaxBatchSize && !source.IsPaused && source.Socket.TryReceive() is { } message;
+            count < MaxReceiveBatchSize && !source.IsReceivePaused && source.Socket.TryReceive() is { } message;
             count++
         )
         {

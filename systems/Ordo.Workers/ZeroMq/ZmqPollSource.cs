@@ -9,11 +9,13 @@ internal sealed class ZmqPollSource(ZmqSocket socket, Action<byte[][]> onMessage
     public Action<byte[][]> OnMessage { get; } = onMessage;
 
     /// <summary>Whether its messages wait: they are taken when it is not any more.</summary>
-    public bool IsPaused { get; set; }
+    public bool IsReceivePaused { get; set; }
 
     /// <summary>Whether the loop is to turn when something can be sent.</summary>
     public bool IsWaitingToSend { get; set; }
 
     public ZmqPollItem ToPollItem() =>
-        Socket.ToPollItem((short)((IsPaused ? 0 : ZmqPollItem.PollIn) | (IsWaitingToSend ? ZmqPollItem.PollOut : 0)));
+        Socket.ToPollItem(
+            (short)((IsReceivePaused ? 0 : ZmqPollItem.PollIn) | (IsWaitingToSend ? ZmqPollItem.PollOut : 0))
+        );
 }

@@ -60,7 +60,7 @@ internal sealed class ZmqSocket : SafeHandle
     /// <summary>Sets an option that is a number of 32 bit.</summary>
     public void SetOption(ZmqSocketOption option, int value) => SetOptionBytes(option, BitConverter.GetBytes(value));
 
-    public string GetLastEndpoint() =>
+    public string GetBoundEndpoint() =>
         Encoding.UTF8.GetString(GetOption(ZmqSocketOption.LastEndpoint, stackalloc byte[512])[..^1]);
 
     /// <summary>Has an inproc endpoint of this process told of events of the connections.</summary>
@@ -137,7 +137,7 @@ internal sealed class ZmqSocket : SafeHandle
         int length;
         while ((length = Libzmq.Receive(this, _frameBuffer, (nuint)_frameBuffer.Length, flags)) < 0)
         {
-            if (WouldBlock("receive"))
+            if (LastErrorMeansWouldBlock("receive"))
             {
                 return null;
             }
@@ -150,7 +150,7 @@ internal sealed class ZmqSocket : SafeHandle
     {
         while (Libzmq.Send(this, frame, (nuint)frame.Length, flags) < 0)
         {
-            if (WouldBlock("send"))
+            if (LastErrorMeansWouldBlock("send"))
             {
                 return false;
             }
@@ -160,7 +160,7 @@ internal sealed class ZmqSocket : SafeHandle
     }
 
     /// <summary>Whether nothing can be done at this moment; after a signal it is to be tried again.</summary>
-    private static bool WouldBlock(string operation)
+    private static bool LastErrorMeansWouldBlock(string operation)
     {
         var error = Marshal.GetLastPInvokeError();
         if (

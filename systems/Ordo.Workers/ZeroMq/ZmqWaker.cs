@@ -6,7 +6,7 @@ namespace Ordo.Workers.ZeroMq;
 internal sealed class ZmqWaker : IDisposable
 {
     private readonly Lock _lock = new();
-    private readonly ZmqSocket _signalSocket;
+    private readonly ZmqSocket _wakeSenderSocket;
     private bool _isWakePending;
     private bool _isDisposed;
 
@@ -16,8 +16,8 @@ internal sealed class ZmqWaker : IDisposable
         var endpoint = $"inproc://wake-{Guid.NewGuid():N}";
         WakeReceiverSocket = new ZmqSocket(context, ZmqSocketType.Pair);
         WakeReceiverSocket.Bind(endpoint);
-        _signalSocket = new ZmqSocket(context, ZmqSocketType.Pair);
-        _signalSocket.Connect(endpoint);
+        _wakeSenderSocket = new ZmqSocket(context, ZmqSocketType.Pair);
+        _wakeSenderSocket.Connect(endpoint);
     }
 
     /// <summary>What the loop waits for, with its other sockets.</summary>
@@ -31,7 +31,7 @@ internal sealed class ZmqWaker : IDisposable
             if (!_isWakePending && !_isDisposed)
             {
                 _isWakePending = true;
-                _signalSocket.TrySend(ReadOnlySpan<byte>.Empty);
+                _wakeSenderSocket.TrySend(ReadOnlySpan<byte>.Empty);
             }
         }
     }
@@ -54,7 +54,7 @@ internal sealed class ZmqWaker : IDisposable
         lock (_lock)
         {
             _isDisposed = true;
-            _signalSocket.Dispose();
+            _wakeSenderSocket.Dispose();
             WakeReceiverSocket.Dispose();
         }
     }

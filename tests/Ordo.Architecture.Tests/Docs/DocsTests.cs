@@ -6,7 +6,7 @@ namespace Ordo.Architecture.Tests.Docs;
 /// <summary>
 /// The pages say what is true. That their commands also work, the end-to-end tests show by running them.
 /// </summary>
-[Collection(ScriptSandbox.TestCollectionName)]
+[Collection(ScriptSandbox.SerialProcessTestCollectionName)]
 public sealed class DocsTests
 {
     private static IReadOnlyList<string> MarkdownPagePaths { get; } =
@@ -22,7 +22,7 @@ public sealed class DocsTests
         Repository
             .EnumerateFiles(["docs/migration", "systems"], "*.md")
             .Concat(["README.md", "CONTRIBUTING.md", "docs/BENCHMARKS.md", "docs/CLI.md"])
-            .SelectMany(page => MarkdownParser.GetShellCommands(ReadPage(page)));
+            .SelectMany(page => MarkdownParser.GetShellCommands(ReadMarkdownFile(page)));
 
     [Fact]
     public async Task Every_documented_command_exists_in_the_CLI()
@@ -39,7 +39,7 @@ public sealed class DocsTests
     {
         var broken =
             from page in MarkdownPagePaths
-            from target in MarkdownParser.GetRelativeLinks(ReadPage(page))
+            from target in MarkdownParser.GetRelativeLinks(ReadMarkdownFile(page))
             where !LinkTargetExists(page, target)
             select $"{page} → {target}";
         Assert.Empty(broken);
@@ -52,7 +52,7 @@ public sealed class DocsTests
     {
         var links = MarkdownPagePaths
             .SelectMany(
-                page => TestLinkParser.FindLinks(ReadPage(page)),
+                page => MarkdownTestLinkParser.FindLinksToTests(ReadMarkdownFile(page)),
                 (page, link) => (Page: page, link.Method, link.Target)
             )
             .ToList();
@@ -61,7 +61,7 @@ public sealed class DocsTests
         var broken =
             from link in links
             let file = ResolveLink(link.Page, link.Target)
-            where !File.Exists(file) || !TestLinkParser.DeclaresTestMethod(File.ReadAllText(file), link.Method)
+            where !File.Exists(file) || !MarkdownTestLinkParser.DeclaresTestMethod(File.ReadAllText(file), link.Method)
             select $"{link.Page}: {link.Method} is not in {link.Target}";
         Assert.Empty(broken);
     }
@@ -77,10 +77,10 @@ public sealed class DocsTests
                 public async Task A_leader_is_replaced() { }
                 // public void A_removed_test() { }
             """;
-        Assert.Equal([("A_leader_is_replaced", "../tests/A.cs")], TestLinkParser.FindLinks(page));
-        Assert.True(TestLinkParser.DeclaresTestMethod(source, "A_leader_is_replaced"));
-        Assert.False(TestLinkParser.DeclaresTestMethod(source, "A_leader"));
-        Assert.False(TestLinkParser.DeclaresTestMethod(source, "A_removed_test"));
+        Assert.Equal([("A_leader_is_replaced", "../tests/A.cs")], MarkdownTestLinkParser.FindLinksToTests(page));
+        Assert.True(MarkdownTestLinkParser.DeclaresTestMethod(source, "A_leader_is_replaced"));
+        Assert.False(MarkdownTestLinkParser.DeclaresTestMethod(source, "A_leader"));
+        Assert.False(MarkdownTestLinkParser.DeclaresTestMethod(source, "A_removed_test"));
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class DocsTests
         Assert.Empty(MarkdownParser.GetCommandNamesFromHelp(""));
     }
 
-    private static string ReadPage(string page) => File.ReadAllText(Repository.GetFullPath(page));
+    private static string ReadMarkdownFile(string page) => File.ReadAllText(Repository.GetFullPath(page));
 
     private static bool LinkTargetExists(string page, string target) => Path.Exists(ResolveLink(page, target));
 

@@ -10,7 +10,7 @@ internal static partial class MarkdownParser
         ShellBlockRegex()
             .Matches(page.ReplaceLineEndings("\n"))
             .SelectMany(block => block.Groups["body"].Value.Split('\n'))
-            .Select(line => CommentRegex().Replace(line, "").Trim())
+            .Select(line => ShellCommentRegex().Replace(line, "").Trim())
             .Where(line => line.Length > 0);
 
     /// <summary>The verbs behind <c>./ordo</c> in <paramref name="commands"/>, each once.</summary>
@@ -42,7 +42,7 @@ internal static partial class MarkdownParser
     private static partial Regex ShellBlockRegex();
 
     [GeneratedRegex(@"(^|\s)#.*$", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
-    private static partial Regex CommentRegex();
+    private static partial Regex ShellCommentRegex();
 
     [GeneratedRegex(@"(^|[\s(])\./ordo +(?<command>[a-z]+)", RegexOptions.ExplicitCapture, RegexDefaults.TimeoutMs)]
     private static partial Regex OrdoCommandRegex();

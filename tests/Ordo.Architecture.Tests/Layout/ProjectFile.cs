@@ -4,12 +4,12 @@ namespace Ordo.Architecture.Tests.Layout;
 
 /// <summary>What the architecture tests need to know about one project file.</summary>
 /// <param name="Path">The path of the file, relative to the root of the repository.</param>
-/// <param name="IsPure">Whether it sets <c>&lt;Pure&gt;true&lt;/Pure&gt;</c>.</param>
+/// <param name="IsMarkedPure">Whether it sets <c>&lt;Pure&gt;true&lt;/Pure&gt;</c>.</param>
 /// <param name="ReferencedProjectNames">The names of the projects that it references, with wildcards expanded.</param>
 /// <param name="RuntimeDependencies">The packages and shared frameworks that it needs at run time.</param>
 internal sealed record ProjectFile(
     string Path,
-    bool IsPure,
+    bool IsMarkedPure,
     IReadOnlyList<string> ReferencedProjectNames,
     IReadOnlyList<string> RuntimeDependencies
 )
@@ -30,14 +30,14 @@ internal sealed record ProjectFile(
     public string TopLevelDirectory => Path.Split('/')[0];
 
     /// <summary>The directory of the project, relative to the root of the repository.</summary>
-    public string Folder => Path[..Path.LastIndexOf('/')];
+    public string RelativeDirectory => Path[..Path.LastIndexOf('/')];
 
     private static ProjectFile Load(string path)
     {
         var file = XDocument.Load(Repository.GetFullPath(path));
         return new ProjectFile(
             path,
-            IsPure: file.Descendants("Pure").Any(pure => pure.Value == "true"),
+            IsMarkedPure: file.Descendants("Pure").Any(pure => pure.Value == "true"),
             ReferencedProjectNames: [.. GetIncludeAttributes(file, "ProjectReference").SelectMany(ResolveProjectNames)],
             RuntimeDependencies:
             [

@@ -6,10 +6,10 @@ namespace Ordo.Architecture.Tests.Layout;
 public sealed class ProjectReferenceTests
 {
     /// <summary>The projects that do no I/O and have no threads, no clock and no unseeded randomness.</summary>
-    private static readonly string[] PureProjects = ["Ordo.Primitives", "Ordo.Raft", "Ordo.StateMachine"];
+    private static readonly string[] PureProjectNames = ["Ordo.Primitives", "Ordo.Raft", "Ordo.StateMachine"];
 
     /// <summary>A whole member, without the event loop and the network that host it.</summary>
-    private static readonly string[] CoreProjects = [.. PureProjects, "Ordo.Storage", "Ordo.Replication"];
+    private static readonly string[] MemberCoreProjectNames = [.. PureProjectNames, "Ordo.Storage", "Ordo.Replication"];
 
     private static readonly Dictionary<string, string[]> AllowedLibraryReferences = new()
     {
@@ -17,11 +17,11 @@ public sealed class ProjectReferenceTests
         ["Ordo.Raft"] = ["Ordo.Primitives"],
         ["Ordo.StateMachine"] = ["Ordo.Primitives"],
         ["Ordo.Storage"] = ["Ordo.Primitives"],
-        ["Ordo.Replication"] = [.. PureProjects, "Ordo.Storage"],
+        ["Ordo.Replication"] = [.. PureProjectNames, "Ordo.Storage"],
         ["Ordo.Protocol"] = [],
         ["Ordo.Client"] = ["Ordo.Protocol"],
-        ["Ordo.Server"] = [.. CoreProjects, "Ordo.Protocol", "Ordo.Client"],
-        ["Ordo.Testing"] = [.. CoreProjects, "Ordo.Client", "Ordo.Server"],
+        ["Ordo.Server"] = [.. MemberCoreProjectNames, "Ordo.Protocol", "Ordo.Client"],
+        ["Ordo.Testing"] = [.. MemberCoreProjectNames, "Ordo.Client", "Ordo.Server"],
         ["Ordo.CommandLine"] = ["Ordo.Primitives"],
     };
 
@@ -45,7 +45,11 @@ public sealed class ProjectReferenceTests
                 "Ordo.Server",
                 "Ordo.Systems",
             ],
-            "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" => [.. CoreProjects, "Ordo.Simulation"],
+            "tools" when project.Name is "Ordo.Simulation" or "Ordo.Lab" =>
+            [
+                .. MemberCoreProjectNames,
+                "Ordo.Simulation",
+            ],
             "samples" or "docs" => ["Ordo.Client", "Ordo.Server"],
             // Tests and the other tools may use anything except another test project.
             _ => ProjectFile
@@ -71,7 +75,7 @@ public sealed class ProjectReferenceTests
     {
         var project = new ProjectFile(
             path,
-            IsPure: false,
+            IsMarkedPure: false,
             ReferencedProjectNames: [reference],
             RuntimeDependencies: []
         );
@@ -81,8 +85,8 @@ public sealed class ProjectReferenceTests
     [Fact]
     public void Pure_projects_are_marked_and_have_no_runtime_dependencies()
     {
-        var marked = ProjectFile.All.Where(project => project.IsPure).ToList();
-        Assert.Equal(PureProjects, marked.Select(project => project.Name));
+        var marked = ProjectFile.All.Where(project => project.IsMarkedPure).ToList();
+        Assert.Equal(PureProjectNames, marked.Select(project => project.Name));
         Assert.Empty(marked.SelectMany(project => project.RuntimeDependencies));
     }
 

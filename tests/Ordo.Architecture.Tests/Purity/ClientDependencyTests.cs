@@ -12,17 +12,17 @@ public sealed class ClientDependencyTests
     {
         // The file is written by the build for exactly this look (src/Ordo.Client/Ordo.Client.csproj): a library has
         // none of its own.
-        Assert.Equal(["Microsoft.NETCore.App"], GetFrameworkReferences("Ordo.Client"));
-        var assemblies = ExternalReferences.FromProject(project).AssemblyNames;
+        Assert.Equal(["Microsoft.NETCore.App"], GetRuntimeFrameworkNames("Ordo.Client"));
+        var assemblies = AssemblyExternalReferences.FromProject(project).AssemblyNames;
         Assert.NotEmpty(assemblies);
         Assert.DoesNotContain(assemblies, name => name.StartsWith("Microsoft.AspNetCore", StringComparison.Ordinal));
     }
 
     [Fact]
     public void Detects_an_AspNetCore_framework_reference() =>
-        Assert.Contains("Microsoft.AspNetCore.App", GetFrameworkReferences("Ordo.Architecture.Tests"));
+        Assert.Contains("Microsoft.AspNetCore.App", GetRuntimeFrameworkNames("Ordo.Architecture.Tests"));
 
-    private static string[] GetFrameworkReferences(string project)
+    private static string[] GetRuntimeFrameworkNames(string project)
     {
         var folder = Path.GetDirectoryName(AppContext.BaseDirectory.TrimEnd(Path.DirectorySeparatorChar))!;
         var file = Path.Combine(

@@ -33,7 +33,7 @@ internal sealed class ILReferenceScanner
     public IReadOnlyCollection<Type> ReferencedTypes => _referencedTypes;
 
     /// <summary>The same in the words of <see cref="PurityRules"/>.</summary>
-    public ExternalReferences ReferencedNames =>
+    public AssemblyExternalReferences ReferencedNames =>
         new(
             [.. _referencedTypes.Select(type => type.Assembly.GetName().Name!).Distinct()],
             [.. _referencedTypes.Select(GetFullName)],

@@ -17,7 +17,7 @@ internal static class PurityRules
         "Microsoft",
     ];
 
-    private static readonly string[] BannedTypes =
+    private static readonly string[] BannedTypeNames =
     [
         "System.Console",
         "System.DateTime",
@@ -32,25 +32,28 @@ internal static class PurityRules
     ];
 
     /// <summary>What an assembly takes that a pure one must not; nothing when it is pure.</summary>
-    public static IEnumerable<string> FindViolations(ExternalReferences references)
+    public static IEnumerable<string> FindViolations(AssemblyExternalReferences references)
     {
         var assemblies = references.AssemblyNames.Where(name =>
             !name.StartsWith("System", StringComparison.Ordinal) && !name.StartsWith("Ordo.", StringComparison.Ordinal)
         );
         var types = references.TypeNames.Where(type =>
-            BannedNamespaces.Any(name => IsSameOrNested(type, name)) || BannedTypes.Contains(type)
+            BannedNamespaces.Any(name => IsSameOrNestedName(type, name)) || BannedTypeNames.Contains(type)
         );
 
         // The compiler writes the current thread's number into each iterator; everything else of Environment is
         // configuration.
         var members = references.MemberNames.Where(member =>
-            (IsSameOrNested(member, "System.Environment") && member != "System.Environment.get_CurrentManagedThreadId")
+            (
+                IsSameOrNestedName(member, "System.Environment")
+                && member != "System.Environment.get_CurrentManagedThreadId"
+            )
             || member == "System.Guid.NewGuid"
         );
         return assemblies.Concat(types).Concat(members);
     }
 
-    private static bool IsSameOrNested(string name, string parent) =>
+    private static bool IsSameOrNestedName(string name, string parent) =>
         name.StartsWith(parent, StringComparison.Ordinal)
         && (name.Length == parent.Length || name[parent.Length] == '.');
 }

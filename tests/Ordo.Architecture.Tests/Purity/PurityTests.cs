@@ -5,14 +5,14 @@ namespace Ordo.Architecture.Tests.Purity;
 /// <summary>The core is a machine: the pure assemblies take nothing that is not computation.</summary>
 public sealed class PurityTests
 {
-    public static TheoryData<string> PureProjects =>
-        [.. ProjectFile.All.Where(project => project.IsPure).Select(project => project.Name)];
+    public static TheoryData<string> PureProjectNames =>
+        [.. ProjectFile.All.Where(project => project.IsMarkedPure).Select(project => project.Name)];
 
     [Theory]
-    [MemberData(nameof(PureProjects))]
+    [MemberData(nameof(PureProjectNames))]
     public void Pure_assembly_uses_no_IO_threads_clock_or_randomness(string project)
     {
-        Assert.Empty(PurityRules.FindViolations(ExternalReferences.FromProject(project)));
+        Assert.Empty(PurityRules.FindViolations(AssemblyExternalReferences.FromProject(project)));
     }
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed class PurityTests
     {
         // This very assembly reads files, starts processes and waits for them.
         var violations = PurityRules
-            .FindViolations(ExternalReferences.FromFile(typeof(PurityTests).Assembly.Location))
+            .FindViolations(AssemblyExternalReferences.FromFile(typeof(PurityTests).Assembly.Location))
             .ToList();
         Assert.Contains("System.IO.File", violations);
         Assert.Contains("System.Threading.Tasks.Task", violations);
@@ -31,7 +31,7 @@ public sealed class PurityTests
     [Fact]
     public void Detects_a_banned_member_of_an_allowed_type()
     {
-        var references = new ExternalReferences(
+        var references = new AssemblyExternalReferences(
             ["System.Runtime", "Ordo.Primitives", "Spectre.Console"],
             ["System.Guid", "System.Environment", "System.Threading.Channels.Channel", "System.Threadings"],
             [

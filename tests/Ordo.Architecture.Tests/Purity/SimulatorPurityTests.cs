@@ -8,8 +8,8 @@ namespace Ordo.Architecture.Tests.Purity;
 /// </summary>
 public sealed class SimulatorPurityTests
 {
-    private const string StepMethodName = "Ordo.Replication.Member.Step";
-    private const string EndStepMethodName = "Ordo.Replication.Member.EndStep";
+    private const string MemberStepMethodFullName = "Ordo.Replication.Member.Step";
+    private const string MemberEndStepMethodFullName = "Ordo.Replication.Member.EndStep";
 
     private static readonly string[] BannedTypePrefixes =
     [
@@ -24,13 +24,13 @@ public sealed class SimulatorPurityTests
     [Fact]
     public void Simulator_steps_the_production_member_without_real_IO_or_timers()
     {
-        Assert.Empty(FindViolations(ExternalReferences.FromProject("Ordo.Simulation")));
+        Assert.Empty(FindViolations(AssemblyExternalReferences.FromProject("Ordo.Simulation")));
     }
 
     [Fact]
     public void Member_uses_no_network_file_streams_or_timers()
     {
-        Assert.Empty(FindBannedTypes(ExternalReferences.FromProject("Ordo.Replication")));
+        Assert.Empty(FindBannedTypes(AssemblyExternalReferences.FromProject("Ordo.Replication")));
     }
 
     [Fact]
@@ -41,22 +41,22 @@ public sealed class SimulatorPurityTests
         );
         Assert.NotEmpty(simulators);
         Assert.All(simulators, simulator =>
-            Assert.Empty(FindBannedTypes(ExternalReferences.FromProject(simulator.Name)))
+            Assert.Empty(FindBannedTypes(AssemblyExternalReferences.FromProject(simulator.Name)))
         );
     }
 
     [Fact]
     public void Detects_a_simulator_that_bypasses_Member_or_uses_a_socket()
     {
-        var references = new ExternalReferences(
+        var references = new AssemblyExternalReferences(
             [],
             ["Ordo.Replication.Member", "System.Net.Sockets.Socket"],
             ["Ordo.Replication.Member.get_Id"]
         );
         Assert.Equal(
             [
-                $"does not call {StepMethodName}",
-                $"does not call {EndStepMethodName}",
+                $"does not call {MemberStepMethodFullName}",
+                $"does not call {MemberEndStepMethodFullName}",
                 "does not build an Ordo.Replication.Member",
                 "uses System.Net.Sockets.Socket",
             ],
@@ -64,19 +64,19 @@ public sealed class SimulatorPurityTests
         );
         Assert.Empty(
             FindViolations(
-                new ExternalReferences(
+                new AssemblyExternalReferences(
                     [],
                     ["Ordo.Replication.Member"],
-                    ["Ordo.Replication.Member..ctor", StepMethodName, EndStepMethodName]
+                    ["Ordo.Replication.Member..ctor", MemberStepMethodFullName, MemberEndStepMethodFullName]
                 )
             )
         );
     }
 
-    private static IEnumerable<string> FindViolations(ExternalReferences references)
+    private static IEnumerable<string> FindViolations(AssemblyExternalReferences references)
     {
         foreach (
-            var method in new[] { StepMethodName, EndStepMethodName }.Where(method =>
+            var method in new[] { MemberStepMethodFullName, MemberEndStepMethodFullName }.Where(method =>
                 !references.MemberNames.Contains(method)
             )
         )
@@ -99,7 +99,7 @@ public sealed class SimulatorPurityTests
         }
     }
 
-    private static IEnumerable<string> FindBannedTypes(ExternalReferences references) =>
+    private static IEnumerable<string> FindBannedTypes(AssemblyExternalReferences references) =>
         references.TypeNames.Where(type =>
             BannedTypePrefixes.Any(prefix => type.StartsWith(prefix, StringComparison.Ordinal))
         );

@@ -15,7 +15,7 @@ internal sealed class ScriptSandbox : IDisposable
     /// just starting holds a program open that this one has just written, and "text file busy" is the answer to who
     /// starts it.
     /// </summary>
-    public const string TestCollectionName = "processes";
+    public const string SerialProcessTestCollectionName = "processes";
 
     private readonly string _scriptPath;
 
@@ -23,19 +23,19 @@ internal sealed class ScriptSandbox : IDisposable
     {
         _scriptPath = script;
         // A space in the path, because users have them.
-        Root = Path.Combine(Directory.CreateTempSubdirectory("ordo-script-").FullName, "a clone");
+        RootDirectory = Path.Combine(Directory.CreateTempSubdirectory("ordo-script-").FullName, "a clone");
         Directory.CreateDirectory(Path.GetDirectoryName(GetFullPath(script))!);
         File.Copy(Repository.GetFullPath(script), GetFullPath(script));
     }
 
     /// <summary>The folder that stands for the root of the repository.</summary>
-    public string Root { get; }
+    public string RootDirectory { get; }
 
     /// <summary>Variables of the environment that the script gets besides the caller's.</summary>
     public Dictionary<string, string> EnvironmentVariables { get; } = new() { ["LC_ALL"] = "C" };
 
     /// <summary>The full path of what is named from the root.</summary>
-    public string GetFullPath(string relative) => Path.Combine(Root, relative);
+    public string GetFullPath(string relative) => Path.Combine(RootDirectory, relative);
 
     /// <summary>Writes a file, its folders included.</summary>
     public void WriteFile(string relative, string text)
@@ -61,7 +61,8 @@ internal sealed class ScriptSandbox : IDisposable
     }
 
     /// <summary>Starts the script by its path.</summary>
-    public Process StartScript(params string[] arguments) => StartScript(GetFullPath(_scriptPath), Root, arguments);
+    public Process StartScript(params string[] arguments) =>
+        StartScript(GetFullPath(_scriptPath), RootDirectory, arguments);
 
     /// <summary>Starts the script by another path or from another folder.</summary>
     public Process StartScript(string path, string workingDirectory, params string[] arguments)
@@ -83,12 +84,13 @@ internal sealed class ScriptSandbox : IDisposable
     }
 
     /// <summary>Runs the script to its end with nothing on its standard input.</summary>
-    public Task<ScriptResult> RunScriptAsync(params string[] arguments) => WaitForResultAsync(StartScript(arguments));
+    public Task<ScriptResult> RunScriptAsync(params string[] arguments) =>
+        CloseInputAndWaitForResultAsync(StartScript(arguments));
 
     /// <summary>
     /// Closes the standard input of a process that was started, waits for its end and takes what it printed.
     /// </summary>
-    public static async Task<ScriptResult> WaitForResultAsync(Process process)
+    public static async Task<ScriptResult> CloseInputAndWaitForResultAsync(Process process)
     {
         using (process)
         {
@@ -101,5 +103,5 @@ internal sealed class ScriptSandbox : IDisposable
         }
     }
 
-    public void Dispose() => Directory.Delete(Path.GetDirectoryName(Root)!, recursive: true);
+    public void Dispose() => Directory.Delete(Path.GetDirectoryName(RootDirectory)!, recursive: true);
 }

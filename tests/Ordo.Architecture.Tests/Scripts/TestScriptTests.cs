@@ -3,7 +3,7 @@ namespace Ordo.Architecture.Tests.Scripts;
 /// <summary>
 /// Checks that <c>./test</c> cannot report success after a failure. A fake <c>dotnet</c> plays the test run.
 /// </summary>
-[Collection(ScriptSandbox.TestCollectionName)]
+[Collection(ScriptSandbox.SerialProcessTestCollectionName)]
 [Tier(TestTier.Integration)]
 public sealed class TestScriptTests : IDisposable
 {

@@ -7,7 +7,7 @@ internal sealed class ImpureSample
 
     public static int Increment(int number) => checked(number + 1);
 
-    public void ReadClockInLambda() => _clockReadingLambdas.Add(static number => number + DateTime.UtcNow.Ticks);
+    public void AddClockReadingLambda() => _clockReadingLambdas.Add(static number => number + DateTime.UtcNow.Ticks);
 
     public static IEnumerable<int> UseIterator(int number)
     {

@@ -10,7 +10,7 @@ namespace Ordo.Architecture.Tests.Systems;
 /// <summary>
 /// A system is whole in its own folders: it shows the executable one class, and nobody else knows of it.
 /// </summary>
-[Collection(ScriptSandbox.TestCollectionName)]
+[Collection(ScriptSandbox.SerialProcessTestCollectionName)]
 public sealed class ReferenceSystemIsolationTests
 {
     [Fact]
@@ -41,9 +41,9 @@ public sealed class ReferenceSystemIsolationTests
     [Fact]
     public void CLI_lists_every_system_command_without_loading_the_system()
     {
-        var listed = GetRegisteredCommands().ToList();
+        var listed = GetSystemCommandsRegisteredInCli().ToList();
         Assert.Equal(
-            ProjectFile.ReferenceSystemProjects.Select(GetCommandName).Order(StringComparer.Ordinal),
+            ProjectFile.ReferenceSystemProjects.Select(GetSystemCommandName).Order(StringComparer.Ordinal),
             listed.Select(command => command.Name).Order(StringComparer.Ordinal)
         );
         Assert.All(listed, command => Assert.Equal("ordo", command.Create.Method.Module.Assembly.GetName().Name));
@@ -75,7 +75,7 @@ public sealed class ReferenceSystemIsolationTests
         );
     }
 
-    private static string GetCommandName(ProjectFile system) =>
+    private static string GetSystemCommandName(ProjectFile system) =>
         (string)
             ProjectAssembly
                 .Load(system.Name)
@@ -84,7 +84,7 @@ public sealed class ReferenceSystemIsolationTests
                 .GetRawConstantValue()!;
 
     /// <summary>What the build of the executable wrote, as (Name, Create).</summary>
-    private static IEnumerable<(string Name, Delegate Create)> GetRegisteredCommands()
+    private static IEnumerable<(string Name, Delegate Create)> GetSystemCommandsRegisteredInCli()
     {
         var field = ProjectAssembly
             .Load("ordo")

@@ -5,30 +5,30 @@ namespace Ordo.Chord.Tests.Client;
 /// <summary>Somebody who types a line when the test says so.</summary>
 internal sealed class FakeConsoleInput : TextReader, IAsyncDisposable
 {
-    private readonly BlockingCollection<string> _lines = [];
+    private readonly BlockingCollection<string> _pendingInputLines = [];
     private TaskCompletionSource _readerIdleSignal = CreateCompletionSource();
 
     /// <summary>Types a line; the reader waits for it.</summary>
     public void EnqueueLine(string line)
     {
         _readerIdleSignal = CreateCompletionSource();
-        _lines.Add(line);
+        _pendingInputLines.Add(line);
     }
 
-    public void SignalEndOfInput() => _lines.CompleteAdding();
+    public void SignalEndOfInput() => _pendingInputLines.CompleteAdding();
 
     /// <summary>Completes when the reader waits for the next line: it has answered all before.</summary>
-    public Task WaitUntilIdleAsync() =>
+    public Task WaitUntilReaderIsIdleAsync() =>
         _readerIdleSignal.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
 
     public override string? ReadLine()
     {
-        if (_lines.Count == 0)
+        if (_pendingInputLines.Count == 0)
         {
             _readerIdleSignal.TrySetResult();
         }
 
-        return _lines.TryTake(out var line, Timeout.Infinite) ? line : null;
+        return _pendingInputLines.TryTake(out var line, Timeout.Infinite) ? line : null;
     }
 
     public ValueTask DisposeAsync()

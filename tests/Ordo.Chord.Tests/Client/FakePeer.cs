@@ -13,63 +13,63 @@ namespace Ordo.Chord.Tests.Client;
 /// </summary>
 internal sealed class FakePeer : ChordServices.ChordServicesBase, IAsyncDisposable
 {
-    private readonly KestrelHost _server;
+    private readonly KestrelHost _grpcServer;
 
-    public FakePeer() => _server = ChordListener.Create(Address);
+    public FakePeer() => _grpcServer = ChordGrpcHostFactory.Create(Address);
 
     public HostAndPort Address { get; } = FreeAddress.Allocate();
 
-    public Func<ServerCallContext, Task<string>> OnGetConnectionType { get; init; } = _ => Task.FromResult("Node");
+    public Func<ServerCallContext, Task<string>> GetConnectionTypeHandler { get; init; } = _ => Task.FromResult("Node");
 
-    public Func<ServerCallContext, Task<gft_output>>? OnGetFingerTable { get; init; }
+    public Func<ServerCallContext, Task<gft_output>>? GetFingerTableHandler { get; init; }
 
-    public Func<save_input, save_output>? OnSave { get; init; }
+    public Func<save_input, save_output>? SaveHandler { get; init; }
 
-    public Func<find_output>? OnFind { get; init; }
+    public Func<find_output>? FindHandler { get; init; }
 
-    public Func<remove_output>? OnRemove { get; init; }
+    public Func<remove_output>? RemoveHandler { get; init; }
 
     /// <summary>What it tells of itself in our own protocol; gets its address.</summary>
-    public Func<string, NodeDescription>? OnDescribe { get; init; }
+    public Func<string, NodeDescription>? DescribeHandler { get; init; }
 
     public async Task<FakePeer> StartAsync()
     {
-        _server.AddGrpcService(this, ChordListener.MaxMessageBytes);
-        if (OnDescribe is not null)
+        _grpcServer.AddGrpcService(this, ChordGrpcHostFactory.MaxMessageBytes);
+        if (DescribeHandler is not null)
         {
-            _server.AddGrpcService(new FakeChordService(this), ChordListener.MaxMessageBytes);
+            _grpcServer.AddGrpcService(new FakeChordService(this), ChordGrpcHostFactory.MaxMessageBytes);
         }
 
-        await _server.StartAsync(TestContext.Current.CancellationToken);
+        await _grpcServer.StartAsync(TestContext.Current.CancellationToken);
         return this;
     }
 
     public override async Task<connection_type_output> connection_type(
         connection_type_input request,
         ServerCallContext context
-    ) => new() { Type = await OnGetConnectionType(context) };
+    ) => new() { Type = await GetConnectionTypeHandler(context) };
 
     public override Task<gft_output> get_finger_table(gft_input request, ServerCallContext context) =>
-        OnGetFingerTable?.Invoke(context) ?? base.get_finger_table(request, context);
+        GetFingerTableHandler?.Invoke(context) ?? base.get_finger_table(request, context);
 
     public override Task<save_output> save(save_input request, ServerCallContext context) =>
-        OnSave is null ? base.save(request, context) : Task.FromResult(OnSave(request));
+        SaveHandler is null ? base.save(request, context) : Task.FromResult(SaveHandler(request));
 
     public override Task<find_output> find(find_input request, ServerCallContext context) =>
-        OnFind is null ? base.find(request, context) : Task.FromResult(OnFind());
+        FindHandler is null ? base.find(request, context) : Task.FromResult(FindHandler());
 
     public override Task<remove_output> remove(remove_input request, ServerCallContext context) =>
-        OnRemove is null ? base.remove(request, context) : Task.FromResult(OnRemove());
+        RemoveHandler is null ? base.remove(request, context) : Task.FromResult(RemoveHandler());
 
     public async ValueTask DisposeAsync()
     {
-        await _server.StopAsync();
-        await _server.DisposeAsync();
+        await _grpcServer.StopAsync();
+        await _grpcServer.DisposeAsync();
     }
 
     private sealed class FakeChordService(FakePeer peer) : V1.Chord.ChordBase
     {
         public override Task<NodeDescription> Describe(DescribeRequest request, ServerCallContext context) =>
-            Task.FromResult(peer.OnDescribe!($"{peer.Address}"));
+            Task.FromResult(peer.DescribeHandler!($"{peer.Address}"));
     }
 }

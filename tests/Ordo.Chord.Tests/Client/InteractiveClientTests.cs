@@ -11,9 +11,9 @@ namespace Ordo.Chord.Tests.Client;
 /// <summary>The interactive client: its answers to the lines of specs/s08 §7, whoever it talks to.</summary>
 public sealed class InteractiveClientTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Commands_without_a_connection_report_not_connected() =>
@@ -46,7 +46,7 @@ public sealed class InteractiveClientTests : IDisposable
     [Fact]
     public async Task Connects_to_the_registry_and_lists_its_nodes()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
         await registry.RegisterNodeAsync(0);
         await registry.RegisterNodeAsync(1);
         Assert.Equal(
@@ -139,7 +139,7 @@ public sealed class InteractiveClientTests : IDisposable
     [Fact]
     public async Task Failed_connect_closes_the_previous_connection()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
         Assert.Equal(
             [
                 "> Connected to registry",
@@ -156,7 +156,7 @@ public sealed class InteractiveClientTests : IDisposable
     {
         await using var unresponsivePeer = await new FakePeer
         {
-            OnGetConnectionType = async context =>
+            GetConnectionTypeHandler = async context =>
             {
                 await new TaskCompletionSource().Task.WaitAsync(context.CancellationToken);
                 return "";
@@ -173,7 +173,7 @@ public sealed class InteractiveClientTests : IDisposable
     {
         await using var joiningNode = await new FakePeer
         {
-            OnGetFingerTable = async context =>
+            GetFingerTableHandler = async context =>
             {
                 await new TaskCompletionSource().Task.WaitAsync(context.CancellationToken);
                 return new gft_output();
@@ -190,7 +190,10 @@ public sealed class InteractiveClientTests : IDisposable
     [InlineData("Fridge")]
     public async Task Connect_reports_an_unknown_peer_type(string type)
     {
-        await using var fakePeer = await new FakePeer { OnGetConnectionType = _ => Task.FromResult(type) }.StartAsync();
+        await using var fakePeer = await new FakePeer
+        {
+            GetConnectionTypeHandler = _ => Task.FromResult(type),
+        }.StartAsync();
         Assert.Equal(
             [$"> There is no Registry/Node on this address: it calls itself '{type}'", "> Shutting down"],
             await RunClientAsync($"connect {fakePeer.Address}")
@@ -219,13 +222,13 @@ public sealed class InteractiveClientTests : IDisposable
     {
         await using var fakePeer = await new FakePeer
         {
-            OnGetFingerTable = _ =>
+            GetFingerTableHandler = _ =>
                 Task.FromResult(
                     new gft_output { Id = -7, FingerTable = { "", "(no entry", "(3, a:1)", "\u001b[2J\n" } }
                 ),
-            OnSave = _ => new save_output { State = false, Message = "no room\nTrue, k is saved in node 1" },
-            OnFind = () => new find_output(),
-            OnRemove = () => throw new RpcException(new Status(StatusCode.Internal, "a bad day")),
+            SaveHandler = _ => new save_output { State = false, Message = "no room\nTrue, k is saved in node 1" },
+            FindHandler = () => new find_output(),
+            RemoveHandler = () => throw new RpcException(new Status(StatusCode.Internal, "a bad day")),
         }.StartAsync();
         Assert.Equal(
             [
@@ -261,7 +264,7 @@ public sealed class InteractiveClientTests : IDisposable
         var savedTexts = new Dictionary<string, string>();
         await using var fakePeer = await new FakePeer
         {
-            OnSave = request =>
+            SaveHandler = request =>
             {
                 savedTexts.Add(request.Key, request.Text);
                 return new save_output { State = true, Message = "1" };
@@ -303,12 +306,12 @@ public sealed class InteractiveClientTests : IDisposable
         var output = new StringWriter();
         using var client = new InteractiveClient(input, output);
         var runTask = client.RunAsync(initialAddress: null, TestContext.Current.CancellationToken);
-        await input.WaitUntilIdleAsync();
+        await input.WaitUntilReaderIsIdleAsync();
         input.EnqueueLine($"connect {fakePeer.Address}");
-        await input.WaitUntilIdleAsync();
+        await input.WaitUntilReaderIsIdleAsync();
         await fakePeer.DisposeAsync();
         input.EnqueueLine("find k");
-        await input.WaitUntilIdleAsync();
+        await input.WaitUntilReaderIsIdleAsync();
         input.SignalEndOfInput();
         await runTask;
         var lines = output.ToString().Split('\n');
@@ -325,7 +328,7 @@ public sealed class InteractiveClientTests : IDisposable
         var output = new StringWriter();
         using var client = new InteractiveClient(input, output);
         var runTask = client.RunAsync(initialAddress: null, stop.Token);
-        await input.WaitUntilIdleAsync();
+        await input.WaitUntilReaderIsIdleAsync();
         await stop.CancelAsync();
         await runTask;
         input.SignalEndOfInput();

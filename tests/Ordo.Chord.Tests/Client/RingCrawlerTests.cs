@@ -16,16 +16,16 @@ public sealed class RingCrawlerTests
     [Fact]
     public async Task Node_with_a_wrong_ID_or_invalid_description_is_unresponsive()
     {
-        await using var wrongIdPeer = await StartPeerAsync(address => CreateDescription(3, address));
-        await using var invalidBitsPeer = await StartPeerAsync(address =>
-            CreateDescription(4, address) with
+        await using var wrongIdPeer = await StartFakePeerAsync(address => CreateNodeDescription(3, address));
+        await using var invalidBitsPeer = await StartFakePeerAsync(address =>
+            CreateNodeDescription(4, address) with
             {
-                Bits = 161,
+                IdBits = 161,
             }
         );
-        await using var missingIdPeer = await StartPeerAsync(_ => new FakeNodeDescription(null, 0, 160, 0, []));
-        await using var first = await StartPeerAsync(address =>
-            CreateDescription(1, address) with
+        await using var missingIdPeer = await StartFakePeerAsync(_ => new FakeNodeDescription(null, 0, 160, 0, []));
+        await using var first = await StartFakePeerAsync(address =>
+            CreateNodeDescription(1, address) with
             {
                 Successors =
                 [
@@ -53,14 +53,14 @@ public sealed class RingCrawlerTests
     [Fact]
     public async Task Out_of_range_key_counts_are_clamped()
     {
-        await using var hugeCountPeer = await StartPeerAsync(address =>
-            CreateDescription(1, address) with
+        await using var hugeCountPeer = await StartFakePeerAsync(address =>
+            CreateNodeDescription(1, address) with
             {
                 KeyCount = long.MaxValue,
             }
         );
-        await using var negativeCountPeer = await StartPeerAsync(address =>
-            CreateDescription(1, address) with
+        await using var negativeCountPeer = await StartFakePeerAsync(address =>
+            CreateNodeDescription(1, address) with
             {
                 KeyCount = -1,
             }
@@ -75,9 +75,9 @@ public sealed class RingCrawlerTests
     public async Task Duplicate_ID_shows_the_live_node_and_reports_both_addresses()
     {
         var unusedAddress = FreeAddress.Allocate();
-        await using var second = await StartPeerAsync(address => CreateDescription(2, address));
-        await using var first = await StartPeerAsync(address =>
-            CreateDescription(1, address) with
+        await using var second = await StartFakePeerAsync(address => CreateNodeDescription(2, address));
+        await using var first = await StartFakePeerAsync(address =>
+            CreateNodeDescription(1, address) with
             {
                 Successors = [CreateNodeRef(2, $"{unusedAddress}"), CreateNodeRef(2, $"{second.Address}")],
             }
@@ -96,8 +96,8 @@ public sealed class RingCrawlerTests
     public async Task Legacy_only_node_is_reported_as_live_and_legacy()
     {
         await using var legacy = await new FakePeer().StartAsync();
-        await using var first = await StartPeerAsync(address =>
-            CreateDescription(1, address) with
+        await using var first = await StartFakePeerAsync(address =>
+            CreateNodeDescription(1, address) with
             {
                 Successors = [CreateNodeRef(2, $"{legacy.Address}")],
             }
@@ -108,34 +108,34 @@ public sealed class RingCrawlerTests
         Assert.Equal(NodeDetails.LegacyKind, (await crawler.GetNodeAsync(node.Id, CancellationToken))!.Kind);
     }
 
-    private static FakeNodeDescription CreateDescription(int id, string address) =>
+    private static FakeNodeDescription CreateNodeDescription(int id, string address) =>
         new(CreateNodeRef(id, address), 1, 160, 0, []);
 
     private static NodeRef CreateNodeRef(int id, string address) =>
         new() { Id = RingMessageCodec.ToWire(RingId.FromNumber(id)), Address = address };
 
-    private static Task<FakePeer> StartPeerAsync(Func<string, FakeNodeDescription> describe) =>
-        new FakePeer { OnDescribe = address => describe(address).ToWire() }.StartAsync();
+    private static Task<FakePeer> StartFakePeerAsync(Func<string, FakeNodeDescription> describe) =>
+        new FakePeer { DescribeHandler = address => describe(address).ToProtobuf() }.StartAsync();
 
     /// <summary>What a node tells of itself.</summary>
     private sealed record FakeNodeDescription(
         NodeRef? Self,
         long KeyCount,
-        int Bits,
-        long ReplicaCount,
+        int IdBits,
+        long ReplicatedKeyCount,
         NodeRef[] Successors
     )
     {
-        public NodeDescription ToWire() =>
+        public NodeDescription ToProtobuf() =>
             new()
             {
                 Self = Self,
-                Bits = Bits,
+                Bits = IdBits,
                 Hash = "sha1",
                 Mode = "ring",
                 Replicas = 1,
                 KeyCount = KeyCount,
-                ReplicaCount = ReplicaCount,
+                ReplicaCount = ReplicatedKeyCount,
                 Successors = { Successors },
             };
     }

@@ -11,9 +11,9 @@ namespace Ordo.Chord.Tests.Commands;
 /// <summary>The verbs of registry and client as they are typed.</summary>
 public sealed class RegistryCommandTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Theory]
     [InlineData("5000 5")]
@@ -52,10 +52,10 @@ public sealed class RegistryCommandTests : IDisposable
         var address = FreeAddress.Allocate();
         var runTask = RegistryCommand
             .Create()
-            .Parse([address.ToString(), "5", "--data", _directory["data"]])
+            .Parse([address.ToString(), "5", "--data", _tempFolder["data"]])
             .InvokeAsync(CreateInvocationConfiguration(output), stop.Token);
         using var client = new LegacyProtocolClient(address, RegistryHarness.CallTimeout);
-        await RingWait.UntilReachableAsync(client);
+        await RingWait.UntilPeerIsReachableAsync(client);
         await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token);
         await stop.CancelAsync();
         Assert.Equal(0, await runTask);
@@ -70,10 +70,10 @@ public sealed class RegistryCommandTests : IDisposable
         var address = FreeAddress.Allocate();
         var runTask = RegistryCommand
             .Create()
-            .Parse([address.ToString(), "5", "--data", _directory["data"]])
+            .Parse([address.ToString(), "5", "--data", _tempFolder["data"]])
             .InvokeAsync(CreateInvocationConfiguration(blockedOutput), stop.Token);
         using var client = new LegacyProtocolClient(address, RegistryHarness.CallTimeout);
-        await RingWait.UntilReachableAsync(client);
+        await RingWait.UntilPeerIsReachableAsync(client);
         Assert.Equal(24, (await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);
         Assert.Equal(26, (await client.RegisterAsync(new HostAndPort("127.0.0.1", 5001), stop.Token)).Id);
         await stop.CancelAsync();
@@ -83,11 +83,11 @@ public sealed class RegistryCommandTests : IDisposable
     [Fact]
     public async Task Registry_fails_to_start_on_a_port_in_use()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
         var failure = await Assert.ThrowsAnyAsync<CommandException>(() =>
             RegistryCommand
                 .Create()
-                .Parse([registry.Address.ToString(), "5", "--data", _directory["other"]])
+                .Parse([registry.Address.ToString(), "5", "--data", _tempFolder["other"]])
                 .InvokeAsync(CreateInvocationConfiguration(new StringWriter()), TestContext.Current.CancellationToken)
         );
         Assert.Equal(
@@ -107,13 +107,13 @@ public sealed class RegistryCommandTests : IDisposable
     /// <summary>A pipe that is full: a line waits until the test is over.</summary>
     private sealed class BlockingWriter : StringWriter
     {
-        private readonly ManualResetEventSlim _disposed = new();
+        private readonly ManualResetEventSlim _disposedSignal = new();
 
-        public override void WriteLine(string? value) => _disposed.Wait(CancellationToken.None);
+        public override void WriteLine(string? value) => _disposedSignal.Wait(CancellationToken.None);
 
         protected override void Dispose(bool disposing)
         {
-            _disposed.Set();
+            _disposedSignal.Set();
             base.Dispose(disposing);
         }
     }

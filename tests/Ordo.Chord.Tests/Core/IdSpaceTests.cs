@@ -83,8 +83,8 @@ public sealed class IdSpaceTests
     [Fact]
     public void Key_ID_in_the_SHA1_space_is_the_SHA1_hash()
     {
-        Assert.Equal("a9993e364706816aba3e25717850c26c9cd0d89d", IdSpace.Sha1.HashKey("abc").ToString());
-        Assert.Equal("a9993e36", IdSpace.Sha1.FormatId(IdSpace.Sha1.HashKey("abc")));
-        Assert.Equal(0xa9993e36 >> 1, (uint)IdSpace.Sha1.ToLegacyId(IdSpace.Sha1.HashKey("abc")));
+        Assert.Equal("a9993e364706816aba3e25717850c26c9cd0d89d", IdSpace.FullWidthSha1.HashKey("abc").ToString());
+        Assert.Equal("a9993e36", IdSpace.FullWidthSha1.FormatId(IdSpace.FullWidthSha1.HashKey("abc")));
+        Assert.Equal(0xa9993e36 >> 1, (uint)IdSpace.FullWidthSha1.ToLegacyId(IdSpace.FullWidthSha1.HashKey("abc")));
     }
 }

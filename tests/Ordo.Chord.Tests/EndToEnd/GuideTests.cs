@@ -4,36 +4,39 @@ namespace Ordo.Chord.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IDisposable
 {
-    private const string GuidePath = "systems/Ordo.Chord/docs/GUIDE.md";
+    private const string GuideMarkdownPath = "systems/Ordo.Chord/docs/GUIDE.md";
     private const string UpCommandLine = "./ordo chord up";
 
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
     /// <summary>The lines of all blocks of shell.</summary>
     private static List<string> GuideShellCommands { get; } =
-    [.. MarkdownGuide.ReadShellCommands(GuidePath).Select(command => command.Line)];
+    [.. MarkdownGuide.ReadShellCommands(GuideMarkdownPath).Select(command => command.Line)];
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Every_shell_command_in_the_guide_succeeds()
     {
         Assert.Equal(UpCommandLine, GuideShellCommands[0]);
         var basePort = MultiProcessRing.AllocateBasePort(6);
-        await using var up = TestProcess.StartShell(_directory.Path, $"exec {UpCommandLine} --base-port {basePort}");
+        await using var up = TestChildProcess.StartShellCommand(
+            _tempFolder.Path,
+            $"exec {UpCommandLine} --base-port {basePort}"
+        );
         await up.WaitForOutputLineAsync(line => line.StartsWith("kill -9", StringComparison.Ordinal));
         foreach (var command in GuideShellCommands.Skip(1))
         {
-            await using var process = TestProcess.StartShell(
-                _directory.Path,
+            await using var process = TestChildProcess.StartShellCommand(
+                _tempFolder.Path,
                 command,
-                ChordCli.CreateNodeEnvironment($"127.0.0.1:{basePort + 10}")
+                ChordCliRunner.CreateNodeAddressEnvironment($"127.0.0.1:{basePort + 10}")
             );
             var exitCode = await process.WaitForExitAsync();
             Assert.True(exitCode == 0, $"{command}: {string.Join('\n', process.ErrorLines)}");
             Assert.NotEmpty(process.OutputLines);
         }
 
-        Assert.Equal(0, await up.StopAsync());
+        Assert.Equal(0, await up.TerminateAndWaitAsync());
     }
 }

@@ -8,11 +8,11 @@ internal sealed class MultiProcessRing : IAsyncDisposable
 {
     private const int PortsPerNode = 10;
 
-    private readonly TestProcess _upProcess;
+    private readonly TestChildProcess _upCommandProcess;
 
-    private MultiProcessRing(TestProcess upProcess, JsonElement startupJson)
+    private MultiProcessRing(TestChildProcess upProcess, JsonElement startupJson)
     {
-        _upProcess = upProcess;
+        _upCommandProcess = upProcess;
         NodeAddresses =
         [
             .. startupJson
@@ -20,14 +20,14 @@ internal sealed class MultiProcessRing : IAsyncDisposable
                 .EnumerateArray()
                 .Select(node => node.GetProperty("address").GetString()!),
         ];
-        WebUrls =
+        NodeWebPageUrls =
         [
             .. startupJson
                 .GetProperty("nodes")
                 .EnumerateArray()
                 .Select(node => node.GetProperty("webUrl").GetString()!),
         ];
-        ProcessIds =
+        NodeProcessIds =
         [
             .. startupJson
                 .GetProperty("nodes")
@@ -40,16 +40,16 @@ internal sealed class MultiProcessRing : IAsyncDisposable
     public IReadOnlyList<string> NodeAddresses { get; }
 
     /// <summary>Their pages.</summary>
-    public IReadOnlyList<string> WebUrls { get; }
+    public IReadOnlyList<string> NodeWebPageUrls { get; }
 
     /// <summary>Their processes.</summary>
-    public IReadOnlyList<int> ProcessIds { get; }
+    public IReadOnlyList<int> NodeProcessIds { get; }
 
     /// <summary>What <c>up</c> has printed.</summary>
-    public IReadOnlyList<string> OutputLines => _upProcess.OutputLines;
+    public IReadOnlyList<string> UpCommandOutputLines => _upCommandProcess.OutputLines;
 
     /// <summary>What <c>up</c> has told on standard error.</summary>
-    public IReadOnlyList<string> ErrorLines => _upProcess.ErrorLines;
+    public IReadOnlyList<string> UpCommandErrorLines => _upCommandProcess.ErrorLines;
 
     /// <summary>Starts a ring below a folder, on ports nobody listens on.</summary>
     public static async Task<MultiProcessRing> StartAsync(
@@ -66,16 +66,16 @@ internal sealed class MultiProcessRing : IAsyncDisposable
             $"{nodeCount}",
             "--base-port",
             $"{AllocateBasePort(nodeCount)}",
-            ParentWatcher.ChildCommandLineArgument,
+            ParentWatcher.ExitOnStdinCloseArgument,
             .. extraArguments,
         ];
-        return await FromUpProcessAsync(ChordCli.Start(directory, arguments));
+        return await FromUpProcessAsync(ChordCliRunner.StartProcess(directory, arguments));
     }
 
     /// <summary>Starts a ring in a group of processes of its own, as a shell does in a terminal.</summary>
-    public static Task<MultiProcessRing> StartProcessGroupAsync(string directory, int nodeCount) =>
+    public static Task<MultiProcessRing> StartInOwnProcessGroupAsync(string directory, int nodeCount) =>
         FromUpProcessAsync(
-            ChordCli.StartProcessGroup(
+            ChordCliRunner.StartProcessGroup(
                 directory,
                 "up",
                 "--json",
@@ -87,22 +87,25 @@ internal sealed class MultiProcessRing : IAsyncDisposable
         );
 
     /// <summary>A base port with free ones above it.</summary>
-    public static int AllocateBasePort(int nodeCount) => FreePorts.AllocateRange(PortsPerNode * (nodeCount + 1));
+    public static int AllocateBasePort(int nodeCount) =>
+        TestPortAllocator.AllocateTcpRange(PortsPerNode * (nodeCount + 1));
 
     /// <summary>Asks it to end, and waits.</summary>
-    public Task<int> StopAsync() => _upProcess.StopAsync();
+    public Task<int> StopAsync() => _upCommandProcess.TerminateAndWaitAsync();
 
     /// <summary>What it tells of the end of a process; waits for it.</summary>
     public Task<string> WaitForRestartHintAsync() =>
-        _upProcess.WaitForErrorLineAsync(line => line.Contains("this starts it again", StringComparison.Ordinal));
+        _upCommandProcess.WaitForErrorLineAsync(line =>
+            line.Contains("this starts it again", StringComparison.Ordinal)
+        );
 
     /// <summary>Presses Ctrl-C, and waits.</summary>
-    public Task<int> InterruptProcessGroupAsync() => _upProcess.InterruptGroupAsync();
+    public Task<int> InterruptProcessGroupAsync() => _upCommandProcess.InterruptGroupAndWaitAsync();
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _upProcess.DisposeAsync();
+    public ValueTask DisposeAsync() => _upCommandProcess.DisposeAsync();
 
-    private static async Task<MultiProcessRing> FromUpProcessAsync(TestProcess upProcess)
+    private static async Task<MultiProcessRing> FromUpProcessAsync(TestChildProcess upProcess)
     {
         try
         {

@@ -7,22 +7,22 @@ namespace Ordo.Chord.Tests.EndToEnd;
 /// <summary>A ring of one node in this process, for verbs that only need somebody to ask.</summary>
 internal sealed class SingleNodeRing : IAsyncDisposable
 {
-    private readonly NodeServer _server;
+    private readonly NodeServer _nodeServer;
 
-    private SingleNodeRing(NodeServer server, string address) => (_server, Address) = (server, address);
+    private SingleNodeRing(NodeServer server, string address) => (_nodeServer, NodeAddress) = (server, address);
 
     /// <summary>Where it listens.</summary>
-    public string Address { get; }
+    public string NodeAddress { get; }
 
     /// <summary>Starts it.</summary>
     public static Task<SingleNodeRing> StartAsync() =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
             var address = FreeAddress.Allocate();
             try
             {
                 return new SingleNodeRing(
-                    await NodeServer.StartAsync(
+                    await NodeServer.StartAndJoinRingAsync(
                         new NodeServerOptions(address),
                         TextWriter.Null,
                         _ => { },
@@ -38,5 +38,5 @@ internal sealed class SingleNodeRing : IAsyncDisposable
         });
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => _server.DisposeAsync();
+    public ValueTask DisposeAsync() => _nodeServer.DisposeAsync();
 }

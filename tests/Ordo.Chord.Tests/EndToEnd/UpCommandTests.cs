@@ -10,38 +10,48 @@ namespace Ordo.Chord.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed class UpCommandTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     [Tier(TestTier.Default)]
     public async Task Value_survives_a_crash_of_its_owner()
     {
-        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 4);
+        await using var ring = await MultiProcessRing.StartAsync(_tempFolder.Path, 4);
         var putOutput = (
-            await RunCliAsync(["put", "Kazan", "This is text for Kazan", "--node", ring.NodeAddresses[0], "--json"])
+            await RunCliExpectingSuccessAsync([
+                "put",
+                "Kazan",
+                "This is text for Kazan",
+                "--node",
+                ring.NodeAddresses[0],
+                "--json",
+            ])
         ).Single();
         var address = JsonDocument.Parse(putOutput).RootElement.GetProperty("node").GetString()!;
         var victim = Enumerable.Range(0, 4).Single(i => ring.NodeAddresses[i] == address);
-        UnixProcess.Kill(ring.ProcessIds[victim]);
+        UnixProcess.Kill(ring.NodeProcessIds[victim]);
 
         var other = ring.NodeAddresses[(victim + 1) % 4];
-        Assert.Equal(["This is text for Kazan"], await RunUntilRecoveredAsync(["get", "Kazan", "--node", other]));
+        Assert.Equal(
+            ["This is text for Kazan"],
+            await RetryCliUntilRingRecoversAsync(["get", "Kazan", "--node", other])
+        );
         Assert.Equal(
             ["removed"],
-            (await RunCliAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0])
+            (await RunCliExpectingSuccessAsync(["rm", "Kazan", "--node", other])).Select(line => line.Split(' ')[0])
         );
         Assert.Equal(
             (1, "ordo: there is no text under 'Kazan'."),
-            await RunExpectingErrorAsync(["get", "Kazan", "--node", other])
+            await RunCliExpectingErrorAsync(["get", "Kazan", "--node", other])
         );
         Assert.Equal(
             (1, "ordo: there is no text under 'Kazan'."),
-            await RunExpectingErrorAsync(["rm", "Kazan", "--node", other])
+            await RunCliExpectingErrorAsync(["rm", "Kazan", "--node", other])
         );
         Assert.Equal(0, await ring.StopAsync());
-        Assert.Contains(ring.ErrorLines, line =>
+        Assert.Contains(ring.UpCommandErrorLines, line =>
             line.Contains("killed by signal 9", StringComparison.Ordinal)
             && line.Contains($"chord node {address}", StringComparison.Ordinal)
         );
@@ -50,10 +60,10 @@ public sealed class UpCommandTests : IDisposable
     [Fact]
     public async Task Registry_ring_reproduces_the_reference_session()
     {
-        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 6, "--registry", "5");
+        await using var ring = await MultiProcessRing.StartAsync(_tempFolder.Path, 6, "--registry", "5");
         var registry = $"127.0.0.1:{int.Parse(ring.NodeAddresses[0].Split(':')[1], CultureInfo.InvariantCulture) - 10}";
-        var (exitCode, output, _) = await ChordCli.RunAsync(
-            _directory.Path,
+        var (exitCode, output, _) = await ChordCliRunner.RunToExitAsync(
+            _tempFolder.Path,
             $"connect {registry}\nget_info\nconnect {ring.NodeAddresses[3]}\nsave “Kazan” This is text for Kazan\nfind Kazan\nsave \"Kazan\" again\nremove Kazan\nremove Kazan\nfind Kazan\nquit\n",
             "client"
         );
@@ -87,15 +97,23 @@ public sealed class UpCommandTests : IDisposable
     public async Task Any_string_is_a_valid_key(string key)
     {
         await using var node = await SingleNodeRing.StartAsync();
-        await RunCliAsync(["put", "--node", node.Address, "--", key, $"text of {key}"]);
+        await RunCliExpectingSuccessAsync(["put", "--node", node.NodeAddress, "--", key, $"text of {key}"]);
         Assert.Equal(
             $"text of {key}",
-            string.Join('\n', await RunCliAsync(["get", "--node", node.Address, "--", key]))
+            string.Join('\n', await RunCliExpectingSuccessAsync(["get", "--node", node.NodeAddress, "--", key]))
         );
         Assert.Equal(
             1,
             (
-                await RunExpectingErrorAsync(["put", "--if-absent", "--node", node.Address, "--", key, "another"])
+                await RunCliExpectingErrorAsync([
+                    "put",
+                    "--if-absent",
+                    "--node",
+                    node.NodeAddress,
+                    "--",
+                    key,
+                    "another",
+                ])
             ).ExitCode
         );
     }
@@ -103,13 +121,13 @@ public sealed class UpCommandTests : IDisposable
     [Fact]
     public async Task Ring_command_prints_a_list_when_redirected_and_JSON_on_request()
     {
-        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 2);
-        var list = await RunCliAsync(["ring", "--node", ring.NodeAddresses[1]]);
+        await using var ring = await MultiProcessRing.StartAsync(_tempFolder.Path, 2);
+        var list = await RunCliExpectingSuccessAsync(["ring", "--node", ring.NodeAddresses[1]]);
         Assert.All(ring.NodeAddresses, address =>
             Assert.Contains(list, line => line.Contains(address, StringComparison.Ordinal))
         );
         var json = JsonDocument
-            .Parse((await RunCliAsync(["ring", "--node", ring.NodeAddresses[0], "--json"])).Single())
+            .Parse((await RunCliExpectingSuccessAsync(["ring", "--node", ring.NodeAddresses[0], "--json"])).Single())
             .RootElement;
         Assert.Equal(
             ring.NodeAddresses.Order(StringComparer.Ordinal),
@@ -121,7 +139,7 @@ public sealed class UpCommandTests : IDisposable
         using var http = new HttpClient();
         Assert.Contains(
             "<title",
-            await http.GetStringAsync(new Uri(ring.WebUrls[0]), TestContext.Current.CancellationToken),
+            await http.GetStringAsync(new Uri(ring.NodeWebPageUrls[0]), TestContext.Current.CancellationToken),
             StringComparison.Ordinal
         );
     }
@@ -129,26 +147,26 @@ public sealed class UpCommandTests : IDisposable
     [Fact]
     public async Task Ctrl_C_stops_all_processes_without_errors()
     {
-        await using var ring = await MultiProcessRing.StartProcessGroupAsync(_directory.Path, 3);
+        await using var ring = await MultiProcessRing.StartInOwnProcessGroupAsync(_tempFolder.Path, 3);
         Assert.Equal(0, await ring.InterruptProcessGroupAsync());
-        Assert.Empty(DelayWarningFilter.RemoveDelayWarnings(ring.ErrorLines));
-        Assert.Single(ring.OutputLines);
-        Assert.All(ring.ProcessIds, id => Assert.Throws<ArgumentException>(() => Process.GetProcessById(id)));
+        Assert.Empty(DelayWarningFilter.RemoveDelayWarnings(ring.UpCommandErrorLines));
+        Assert.Single(ring.UpCommandOutputLines);
+        Assert.All(ring.NodeProcessIds, id => Assert.Throws<ArgumentException>(() => Process.GetProcessById(id)));
     }
 
     [Fact]
     public async Task Suspended_node_does_not_block_shutdown()
     {
-        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 1);
-        UnixProcess.Suspend(ring.ProcessIds[0]);
+        await using var ring = await MultiProcessRing.StartAsync(_tempFolder.Path, 1);
+        UnixProcess.Suspend(ring.NodeProcessIds[0]);
         Assert.Equal(0, await ring.StopAsync());
     }
 
     [Fact]
     public async Task Port_in_use_fails_without_touching_the_existing_registry()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        var result = await RunExpectingErrorAsync([
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        var result = await RunCliExpectingErrorAsync([
             "up",
             "--nodes",
             "1",
@@ -161,14 +179,14 @@ public sealed class UpCommandTests : IDisposable
             (1, $"ordo: {registry.Address} is taken: stop what listens there, or choose another port."),
             result
         );
-        Assert.Empty(registry.Table.Nodes);
+        Assert.Empty(registry.CurrentRegistryTable.Nodes);
     }
 
     [Fact]
     public async Task Restart_hint_for_the_first_node_joins_the_remaining_ring()
     {
-        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 2);
-        UnixProcess.Kill(ring.ProcessIds[0]);
+        await using var ring = await MultiProcessRing.StartAsync(_tempFolder.Path, 2);
+        UnixProcess.Kill(ring.NodeProcessIds[0]);
         Assert.Contains(
             $"chord node {ring.NodeAddresses[0]} --join {ring.NodeAddresses[1]} ",
             await ring.WaitForRestartHintAsync(),
@@ -177,12 +195,12 @@ public sealed class UpCommandTests : IDisposable
     }
 
     /// <summary>Runs a verb until the ring has found out that a node is gone.</summary>
-    private async Task<IReadOnlyList<string>> RunUntilRecoveredAsync(string[] arguments)
+    private async Task<IReadOnlyList<string>> RetryCliUntilRingRecoversAsync(string[] arguments)
     {
         var stopwatch = Stopwatch.StartNew();
         while (true)
         {
-            var (exitCode, output, errors) = await ChordCli.RunAsync(_directory.Path, "", arguments);
+            var (exitCode, output, errors) = await ChordCliRunner.RunToExitAsync(_tempFolder.Path, "", arguments);
             if (
                 exitCode == 0
                 || stopwatch.Elapsed > Eventually.DefaultTimeout
@@ -195,16 +213,16 @@ public sealed class UpCommandTests : IDisposable
         }
     }
 
-    private async Task<IReadOnlyList<string>> RunCliAsync(string[] arguments)
+    private async Task<IReadOnlyList<string>> RunCliExpectingSuccessAsync(string[] arguments)
     {
-        var (exitCode, output, errors) = await ChordCli.RunAsync(_directory.Path, "", arguments);
+        var (exitCode, output, errors) = await ChordCliRunner.RunToExitAsync(_tempFolder.Path, "", arguments);
         Assert.True(exitCode == 0, string.Join('\n', errors));
         return output;
     }
 
-    private async Task<(int ExitCode, string ErrorLine)> RunExpectingErrorAsync(string[] arguments)
+    private async Task<(int ExitCode, string ErrorLine)> RunCliExpectingErrorAsync(string[] arguments)
     {
-        var (exitCode, output, errors) = await ChordCli.RunAsync(_directory.Path, "", arguments);
+        var (exitCode, output, errors) = await ChordCliRunner.RunToExitAsync(_tempFolder.Path, "", arguments);
         Assert.Empty(output);
         return (exitCode, Assert.Single(errors));
     }

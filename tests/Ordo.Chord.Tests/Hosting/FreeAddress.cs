@@ -6,5 +6,5 @@ namespace Ordo.Chord.Tests.Hosting;
 internal static class FreeAddress
 {
     /// <summary>One on which nobody listens.</summary>
-    public static HostAndPort Allocate() => new("127.0.0.1", FreePorts.AllocateTcp());
+    public static HostAndPort Allocate() => new("127.0.0.1", TestPortAllocator.AllocateTcp());
 }

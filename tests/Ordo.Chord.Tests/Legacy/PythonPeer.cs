@@ -8,9 +8,9 @@ namespace Ordo.Chord.Tests.Legacy;
 /// </summary>
 internal sealed class PythonPeer : IAsyncDisposable
 {
-    private readonly TestProcess _process;
+    private readonly TestChildProcess _process;
 
-    private PythonPeer(TestProcess process) => _process = process;
+    private PythonPeer(TestChildProcess process) => _process = process;
 
     /// <summary>Starts a role; skips the test where that cannot be.</summary>
     public static PythonPeer Start(params object[] arguments) =>
@@ -30,7 +30,7 @@ internal sealed class PythonPeer : IAsyncDisposable
         JsonDocument.Parse(await _process.WaitForNextOutputLineAsync(_ => true)).RootElement;
 
     /// <summary>Waits for the line that says this.</summary>
-    public async Task WaitForJsonPropertyAsync(string name, int value)
+    public async Task WaitForJsonLineWithValueAsync(string name, int value)
     {
         while (!(await ReadJsonLineAsync()).TryGetProperty(name, out var property) || property.GetInt32() != value)
         {
@@ -39,10 +39,10 @@ internal sealed class PythonPeer : IAsyncDisposable
     }
 
     /// <summary>Asks it to end, as a user does by Ctrl-C.</summary>
-    public void RequestStop() => _process.CloseInput();
+    public void CloseInputToRequestStop() => _process.CloseInput();
 
     /// <summary>Ends it as a crash does.</summary>
-    public Task KillAsync() => _process.KillAsync();
+    public Task KillAsync() => _process.KillAndWaitAsync();
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

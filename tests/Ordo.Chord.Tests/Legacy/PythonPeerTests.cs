@@ -9,9 +9,9 @@ namespace Ordo.Chord.Tests.Legacy;
 [Tier(TestTier.Integration)]
 public sealed class PythonPeerTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Node_IDs_match_the_Python_generator_for_every_ring_size()
@@ -35,8 +35,8 @@ public sealed class PythonPeerTests : IDisposable
         await using var registry = await StartRegistryAsync();
         await using var python = PythonPeer.Start("session", registry.Address, 6, 5001);
         var result = await python.ReadJsonLineAsync();
-        Assert.Equal([24, 26, 2, 16, 31, 25], GetInts(result, "ids"));
-        Assert.Equal(["5", "5", "5", "5", "5", "5"], GetStrings(result, "m"));
+        Assert.Equal([24, 26, 2, 16, 31, 25], GetJsonIntArray(result, "ids"));
+        Assert.Equal(["5", "5", "5", "5", "5", "5"], GetJsonStringArray(result, "m"));
         Assert.Equal("Registry", result.GetProperty("type").GetString());
         Assert.Equal(
             [
@@ -47,9 +47,9 @@ public sealed class PythonPeerTests : IDisposable
                 "(31, 127.0.0.1:5005)",
                 "(25, 127.0.0.1:5006)",
             ],
-            GetStrings(result, "info")
+            GetJsonStringArray(result, "info")
         );
-        Assert.Equal([16, 25, 31, 2, 26, 24], GetInts(result, "predecessors"));
+        Assert.Equal([16, 25, 31, 2, 26, 24], GetJsonIntArray(result, "predecessors"));
         Assert.Equal(
             [
                 "(25, 127.0.0.1:5006)",
@@ -60,15 +60,18 @@ public sealed class PythonPeerTests : IDisposable
             ],
             result.GetProperty("fingers")[0].EnumerateArray().Select(text => text.GetString())
         );
-        Assert.Equal(["NOT_FOUND", "The node -5 is not in the chord."], GetStrings(result, "unknown"));
+        Assert.Equal(["NOT_FOUND", "The node -5 is not in the chord."], GetJsonStringArray(result, "unknown"));
         Assert.Equal(
             ["INVALID_ARGUMENT", "The host must be a name or an IP address of 1 to 255 characters."],
-            GetStrings(result, "invalid_host")
+            GetJsonStringArray(result, "invalid_host")
         );
-        Assert.Equal(["UNIMPLEMENTED", "This is the registry: save is for a node."], GetStrings(result, "save"));
+        Assert.Equal(
+            ["UNIMPLEMENTED", "This is the registry: save is for a node."],
+            GetJsonStringArray(result, "save")
+        );
         Assert.Equal(
             ["Node 24 was deleted successfully", "The node 24 is not in the chord."],
-            GetStrings(result, "left")
+            GetJsonStringArray(result, "left")
         );
     }
 
@@ -78,9 +81,9 @@ public sealed class PythonPeerTests : IDisposable
         await using var registry = await StartRegistryAsync(bits: 2);
         await using var python = PythonPeer.Start("session", registry.Address, 5, 5001);
         var result = await python.ReadJsonLineAsync();
-        Assert.Equal([0, 1, 2, 3], GetInts(result, "ids").Take(4).Order());
-        Assert.Equal(-1, GetInts(result, "ids").Last());
-        Assert.Equal("The chord is currently full", GetStrings(result, "m").Last());
+        Assert.Equal([0, 1, 2, 3], GetJsonIntArray(result, "ids").Take(4).Order());
+        Assert.Equal(-1, GetJsonIntArray(result, "ids").Last());
+        Assert.Equal("The chord is currently full", GetJsonStringArray(result, "m").Last());
     }
 
     [Fact]
@@ -99,28 +102,28 @@ public sealed class PythonPeerTests : IDisposable
         );
 
         await using var second = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await second.WaitForJsonPropertyAsync("id", 26);
-        await first.WaitForJsonPropertyAsync("predecessor", 26);
+        await second.WaitForJsonLineWithValueAsync("id", 26);
+        await first.WaitForJsonLineWithValueAsync("predecessor", 26);
 
         await using var third = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await third.WaitForJsonPropertyAsync("probed", 2);
-        await first.WaitForJsonPropertyAsync("predecessor", 2);
+        await third.WaitForJsonLineWithValueAsync("probed", 2);
+        await first.WaitForJsonLineWithValueAsync("predecessor", 2);
 
-        second.RequestStop();
-        await second.WaitForJsonPropertyAsync("left", 26);
-        await registry.WaitForTableAsync(table => table.Nodes.Count == 2);
+        second.CloseInputToRequestStop();
+        await second.WaitForJsonLineWithValueAsync("left", 26);
+        await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 2);
 
         await third.KillAsync();
-        await first.WaitForJsonPropertyAsync("predecessor", 24);
-        Assert.Equal([24], registry.Table.Nodes.Select(node => node.Id));
+        await first.WaitForJsonLineWithValueAsync("predecessor", 24);
+        Assert.Equal([24], registry.CurrentRegistryTable.Nodes.Select(node => node.Id));
     }
 
-    private static IEnumerable<int> GetInts(JsonElement result, string name) =>
+    private static IEnumerable<int> GetJsonIntArray(JsonElement result, string name) =>
         result.GetProperty(name).EnumerateArray().Select(number => number.GetInt32());
 
-    private static IEnumerable<string?> GetStrings(JsonElement result, string name) =>
+    private static IEnumerable<string?> GetJsonStringArray(JsonElement result, string name) =>
         result.GetProperty(name).EnumerateArray().Select(text => text.GetString());
 
     private Task<RegistryHarness> StartRegistryAsync(int bits = 5) =>
-        RegistryHarness.StartAsync(_directory["data"], bits);
+        RegistryHarness.StartAsync(_tempFolder["data"], bits);
 }

@@ -10,12 +10,12 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>A registry that says what a test wants it to say.</summary>
 internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisposable
 {
-    private readonly List<LegacyNodeEntry> _nodes = [];
-    private readonly KestrelHost _server;
-    private int _tableRequestCount;
+    private readonly List<LegacyNodeEntry> _registeredNodes = [];
+    private readonly KestrelHost _grpcServer;
+    private int _fingerTableRequestCount;
     private int _issuedIdCount;
 
-    private FakeRegistry() => _server = ChordListener.Create(Address);
+    private FakeRegistry() => _grpcServer = ChordGrpcHostFactory.Create(Address);
 
     public HostAndPort Address { get; } = FreeAddress.Allocate();
 
@@ -23,41 +23,41 @@ internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisp
     /// The nodes that registered, with the ids 8, 16, 24, 1, 9, … of a ring of 5 bits; an address that comes again gets
     /// the next id.
     /// </summary>
-    public IReadOnlyList<LegacyNodeEntry> Nodes => _nodes;
+    public IReadOnlyList<LegacyNodeEntry> RegisteredNodes => _registeredNodes;
 
     /// <summary>How often a table was asked for.</summary>
-    public int TableRequestCount => Volatile.Read(ref _tableRequestCount);
+    public int FingerTableRequestCount => Volatile.Read(ref _fingerTableRequestCount);
 
     /// <summary>What it says instead of the truth; null for the truth.</summary>
-    public Func<int, pft_output>? FingerTableOverride { get; set; }
+    public Func<int, pft_output>? FingerTableResponseOverride { get; set; }
 
     public static async Task<FakeRegistry> StartAsync()
     {
         var registry = new FakeRegistry();
-        registry._server.AddGrpcService(registry, ChordListener.MaxMessageBytes);
-        await registry._server.StartAsync();
+        registry._grpcServer.AddGrpcService(registry, ChordGrpcHostFactory.MaxMessageBytes);
+        await registry._grpcServer.StartAsync();
         return registry;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _server.StopAsync();
-        await _server.DisposeAsync();
+        await _grpcServer.StopAsync();
+        await _grpcServer.DisposeAsync();
     }
 
     public override Task<register_output> register(register_input request, ServerCallContext context)
     {
-        lock (_nodes)
+        lock (_registeredNodes)
         {
             _issuedIdCount++;
-            _nodes.RemoveAll(node => node.Address == $"{request.Ipaddr}:{request.Port}");
-            _nodes.Add(
+            _registeredNodes.RemoveAll(node => node.Address == $"{request.Ipaddr}:{request.Port}");
+            _registeredNodes.Add(
                 new LegacyNodeEntry(
                     ((8 * _issuedIdCount) + (_issuedIdCount / 4)) % 32,
                     $"{request.Ipaddr}:{request.Port}"
                 )
             );
-            return Task.FromResult(new register_output { Id = _nodes[^1].Id, M = "5" });
+            return Task.FromResult(new register_output { Id = _registeredNodes[^1].Id, M = "5" });
         }
     }
 
@@ -67,26 +67,26 @@ internal sealed class FakeRegistry : ChordServices.ChordServicesBase, IAsyncDisp
     public override Task<pft_output> populate_finger_table(pft_input request, ServerCallContext context)
     {
         var id = request.Id;
-        Interlocked.Increment(ref _tableRequestCount);
-        lock (_nodes)
+        Interlocked.Increment(ref _fingerTableRequestCount);
+        lock (_registeredNodes)
         {
-            var others = _nodes.Select(node => node.Id).Where(other => other != id).DefaultIfEmpty(id);
+            var others = _registeredNodes.Select(node => node.Id).Where(other => other != id).DefaultIfEmpty(id);
             var predecessor = others.MinBy(other => (id - other + 32) % 32);
             var correctResponse = new pft_output
             {
                 Predecessor = predecessor,
-                FingerTable = { _nodes.Select(node => $"{node}") },
+                FingerTable = { _registeredNodes.Select(node => $"{node}") },
             };
-            return Task.FromResult(FingerTableOverride?.Invoke(id) ?? correctResponse);
+            return Task.FromResult(FingerTableResponseOverride?.Invoke(id) ?? correctResponse);
         }
     }
 
     public override Task<gci_output> get_chord_info(gci_input request, ServerCallContext context)
     {
-        lock (_nodes)
+        lock (_registeredNodes)
         {
-            return FingerTableOverride is null
-                ? Task.FromResult(new gci_output { Info = { _nodes.Select(node => $"{node}") } })
+            return FingerTableResponseOverride is null
+                ? Task.FromResult(new gci_output { Info = { _registeredNodes.Select(node => $"{node}") } })
                 : base.get_chord_info(request, context);
         }
     }

@@ -9,16 +9,16 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>A node that is a process of its own and is killed.</summary>
 public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task All_keys_are_readable_through_every_survivor_after_a_kill()
     {
-        await using var ring = await MultiProcessRing.StartAsync(_directory.Path, 6);
+        await using var ring = await MultiProcessRing.StartAsync(_tempFolder.Path, 6);
         var clients = ring
             .NodeAddresses.Select(address => new RingClient(
                 HostAndPort.TryParse(address, out var parsed) ? parsed : throw new UnreachableException(),
@@ -31,7 +31,7 @@ public sealed class KilledNodeTests(ITestOutputHelper output) : IDisposable
             await clients[0].PutAsync(key, $"text of {key}", onlyIfAbsent: true, CancellationToken);
         }
 
-        UnixProcess.Kill(ring.ProcessIds[2]);
+        UnixProcess.Kill(ring.NodeProcessIds[2]);
         var killedAt = TimeProvider.System.GetTimestamp();
         foreach (var key in keys)
         {

@@ -17,7 +17,7 @@ public sealed class LegacyProtocolForwarderTests
     [InlineData("saved", 26)]
     public async Task A_save_reports_the_owner_although_it_is_not_in_the_local_table(string response, int owner)
     {
-        await using var peer = new FakePeer { OnSave = _ => new save_output { State = true, Message = response } };
+        await using var peer = new FakePeer { SaveHandler = _ => new save_output { State = true, Message = response } };
         await peer.StartAsync();
         var origin = new NodeRef(IdSpace.NumberToId(2), "127.0.0.1:1");
         var target = new NodeRef(IdSpace.NumberToId(26), $"{peer.Address}");
@@ -36,7 +36,7 @@ public sealed class LegacyProtocolForwarderTests
             IsRetry: false
         );
 
-        forwarder.Forward(new Envelope(origin, target, save));
+        forwarder.ForwardOrAnswerMessage(new Envelope(origin, target, save));
 
         var outcome = Assert.IsType<OperationOutcome>((await reply.Task).Message);
         Assert.Equal(owner, IdSpace.ToLegacyId(outcome.Owner!.Id));

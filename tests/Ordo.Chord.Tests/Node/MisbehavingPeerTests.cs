@@ -17,11 +17,12 @@ namespace Ordo.Chord.Tests.Node;
 /// </summary>
 public sealed class MisbehavingPeerTests : IAsyncLifetime
 {
-    private RingHarness _ring = null!;
+    private InProcessRingHarness _ring = null!;
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => _ring = await RingHarness.StartStandaloneAsync(2, new Random(1));
+    public async ValueTask InitializeAsync() =>
+        _ring = await InProcessRingHarness.StartStandaloneAsync(2, new Random(1));
 
     public ValueTask DisposeAsync() => _ring.DisposeAsync();
 
@@ -30,7 +31,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     {
         foreach (var header in new[] { "5/adler32", "", "160/sha1 " })
         {
-            var status = await SendMessagesAsync(header, []);
+            var status = await StreamEnvelopesToFirstNodeAsync(header, []);
             Assert.Equal(
                 (StatusCode.FailedPrecondition, "this is another ring: it is 160/sha1/3"),
                 (status.StatusCode, status.Detail)
@@ -44,16 +45,16 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     public async Task Closes_a_stream_with_invalid_messages()
     {
         var unknownNode = new NodeRef(RingId.PowerOfTwo(7), "127.0.0.1:1");
-        var self = (await _ring[0].GetNeighborsAsync())[0].Self;
+        var self = (await _ring[0].GetVirtualNodeNeighborsAsync())[0].Self;
         var validEnvelope = RingMessageCodec.Encode(new Envelope(unknownNode, self, new Ping(1)));
         Assert.Equal(
             StatusCode.InvalidArgument,
-            (await SendMessagesAsync("160/sha1/3", [validEnvelope, new Wire.Envelope()])).StatusCode
+            (await StreamEnvelopesToFirstNodeAsync("160/sha1/3", [validEnvelope, new Wire.Envelope()])).StatusCode
         );
         Assert.Equal(
             StatusCode.InvalidArgument,
             (
-                await SendMessagesAsync(
+                await StreamEnvelopesToFirstNodeAsync(
                     "160/sha1/3",
                     [validEnvelope, new Wire.Envelope(validEnvelope) { To = ByteString.Empty }]
                 )
@@ -62,13 +63,16 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         Assert.Equal(
             StatusCode.InvalidArgument,
             (
-                await SendMessagesAsync("160/sha1/3", [RingMessageCodec.Encode(new Envelope(self, self, new Ping(1)))])
+                await StreamEnvelopesToFirstNodeAsync(
+                    "160/sha1/3",
+                    [RingMessageCodec.Encode(new Envelope(self, self, new Ping(1)))]
+                )
             ).StatusCode
         );
         var otherSenderEnvelope = RingMessageCodec.Encode(
             new Envelope(unknownNode with { Address = "127.0.0.1:2" }, self, new Ping(1))
         );
-        var status = await SendMessagesAsync("160/sha1/3", [validEnvelope, otherSenderEnvelope]);
+        var status = await StreamEnvelopesToFirstNodeAsync("160/sha1/3", [validEnvelope, otherSenderEnvelope]);
         Assert.Equal(
             "a stream is of one address, 127.0.0.1:1, and this message says that it comes from 127.0.0.1:2",
             status.Detail
@@ -81,8 +85,8 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     {
         var generator = new RandomMessageGenerator(new Random(TestSeed.Get()));
         var (self, other) = (
-            (await _ring[0].GetNeighborsAsync())[0].Self,
-            (await _ring[1].GetNeighborsAsync())[0].Self
+            (await _ring[0].GetVirtualNodeNeighborsAsync())[0].Self,
+            (await _ring[1].GetVirtualNodeNeighborsAsync())[0].Self
         );
         NodeRef[] senders = [other, other with { Id = RingId.Zero }, new NodeRef(self.Id, other.Address)];
         foreach (var sender in senders)
@@ -94,20 +98,20 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
                     RingMessageCodec.Encode(new Envelope(sender, self, generator.CreateMessage(messageType)))
                 )
                 .ToArray();
-            Assert.Equal(StatusCode.OK, (await SendMessagesAsync("160/sha1/3", envelopes)).StatusCode);
+            Assert.Equal(StatusCode.OK, (await StreamEnvelopesToFirstNodeAsync("160/sha1/3", envelopes)).StatusCode);
         }
 
         await AssertRingServesRequestsAsync();
-        Assert.False(_ring[0].Server.Completion.IsCompleted);
+        Assert.False(_ring[0].Server.EventLoopExitTask.IsCompleted);
     }
 
     [Fact]
     public async Task Message_flood_neither_starves_clients_nor_leaks_links()
     {
         // Each asks in the name of an address where nobody is, or somebody who never reads: the answers find nobody.
-        using var unresponsiveListener = new TcpListener(IPAddress.Loopback, FreePorts.AllocateTcp());
+        using var unresponsiveListener = new TcpListener(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
         unresponsiveListener.Start();
-        var self = (await _ring[0].GetNeighborsAsync())[0].Self;
+        var self = (await _ring[0].GetVirtualNodeNeighborsAsync())[0].Self;
         var floods = Enumerable
             .Range(0, 4)
             .Select(i =>
@@ -116,7 +120,7 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
                     RingId.PowerOfTwo(i),
                     i == 0 ? $"{unresponsiveListener.LocalEndpoint}" : $"127.0.0.1:{i + 2}"
                 );
-                return SendMessagesAsync(
+                return StreamEnvelopesToFirstNodeAsync(
                     "160/sha1/3",
                     Enumerable.Repeat(
                         RingMessageCodec.Encode(new Envelope(from, self, new NeighborsRequest(1))),
@@ -135,22 +139,22 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     [Fact]
     public async Task Unresponsive_peer_does_not_block_the_ring()
     {
-        using var unresponsiveListener = new TcpListener(IPAddress.Loopback, FreePorts.AllocateTcp());
+        using var unresponsiveListener = new TcpListener(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
         unresponsiveListener.Start();
         await using var registry = await FakeRegistry.StartAsync();
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 3);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 3);
         string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key {i}")];
         await ring.SaveKeysAsync(keys, new Random(1));
 
         // It stands between the others from now on: its places are served by whoever stands behind it.
-        using var client = new LegacyProtocolClient(registry.Address, RingWait.Timeout);
+        using var client = new LegacyProtocolClient(registry.Address, RingWait.ConditionTimeout);
         await client.RegisterAsync(
             new HostAndPort("127.0.0.1", ((IPEndPoint)unresponsiveListener.LocalEndpoint).Port),
             CancellationToken
         );
-        var requestCount = registry.TableRequestCount;
+        var requestCount = registry.FingerTableRequestCount;
         await RingWait.UntilAsync(
-            () => registry.TableRequestCount > requestCount + 12,
+            () => registry.FingerTableRequestCount > requestCount + 12,
             "Nobody asks for the table any more."
         );
         await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are out of reach.");
@@ -161,10 +165,10 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
     public async Task Ring_recovers_after_the_registry_returns_invalid_tables()
     {
         await using var registry = await FakeRegistry.StartAsync();
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 3);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 3);
         string[] keys = [.. Enumerable.Range(0, 32).Select(i => $"key {i}")];
         await ring.SaveKeysAsync(keys, new Random(1));
-        var nodes = registry.Nodes;
+        var nodes = registry.RegisteredNodes;
         Func<int, pft_output>[] invalidTables =
         [
             id => new pft_output { Predecessor = id, FingerTable = { nodes.Select(node => $"{node}") } },
@@ -208,15 +212,15 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         ];
         foreach (var invalidTable in invalidTables)
         {
-            registry.FingerTableOverride = invalidTable;
-            var requestCount = registry.TableRequestCount;
+            registry.FingerTableResponseOverride = invalidTable;
+            var requestCount = registry.FingerTableRequestCount;
             await RingWait.UntilAsync(
-                () => registry.TableRequestCount >= requestCount + 4,
+                () => registry.FingerTableRequestCount >= requestCount + 4,
                 "Nobody asks for the table any more."
             );
         }
 
-        registry.FingerTableOverride = null;
+        registry.FingerTableResponseOverride = null;
         await RingWait.UntilAsync(
             () =>
                 ring.Nodes.TrueForAll(node =>
@@ -228,13 +232,13 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         await RingWait.UntilAsync(() => AreAllKeysReadableAsync(ring, keys), () => "Keys are gone.");
     }
 
-    private static async Task<bool> AreAllKeysReadableAsync(RingHarness ring, string[] keys)
+    private static async Task<bool> AreAllKeysReadableAsync(InProcessRingHarness ring, string[] keys)
     {
         foreach (var key in keys)
         {
             foreach (var node in ring.Nodes)
             {
-                if ((await node.Client.GetAsync(key, CancellationToken)).Text != $"text of {key}")
+                if ((await node.RingProtocolClient.GetAsync(key, CancellationToken)).Text != $"text of {key}")
                 {
                     return false;
                 }
@@ -250,14 +254,16 @@ public sealed class MisbehavingPeerTests : IAsyncLifetime
         foreach (var node in _ring.Nodes)
         {
             var key = $"{Guid.NewGuid()}";
-            Assert.True((await node.Client.PutAsync(key, "text", onlyIfAbsent: true, CancellationToken)).Saved);
-            Assert.Equal("text", (await _ring[0].Client.GetAsync(key, CancellationToken)).Text);
+            Assert.True(
+                (await node.RingProtocolClient.PutAsync(key, "text", onlyIfAbsent: true, CancellationToken)).Saved
+            );
+            Assert.Equal("text", (await _ring[0].RingProtocolClient.GetAsync(key, CancellationToken)).Text);
         }
     }
 
-    private async Task<Status> SendMessagesAsync(string ringHeader, IEnumerable<Wire.Envelope> envelopes)
+    private async Task<Status> StreamEnvelopesToFirstNodeAsync(string ringHeader, IEnumerable<Wire.Envelope> envelopes)
     {
-        using var channel = new PeerChannel(_ring[0].Address, RingWait.Timeout);
+        using var channel = new PeerChannel(_ring[0].Address, RingWait.ConditionTimeout);
         var headers = new Metadata { { RingPeerService.RingSettingsHeader, ringHeader } };
         using var call = new Wire.Ring.RingClient(channel.Invoker).SendMessages(
             headers,

@@ -12,14 +12,14 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>A node in this process, with clients that ask it and what it wrote.</summary>
 internal sealed class NodeHarness : IAsyncDisposable
 {
-    private readonly StringWriter _output = new();
+    private readonly StringWriter _standardOutput = new();
     private readonly ConcurrentQueue<string> _errorLines = new();
 
     private NodeHarness(HostAndPort address)
     {
         Address = address;
         LegacyClient = new LegacyProtocolClient(address, RegistryHarness.CallTimeout);
-        Client = new RingClient(address, RegistryHarness.CallTimeout);
+        RingProtocolClient = new RingClient(address, RegistryHarness.CallTimeout);
     }
 
     public HostAndPort Address { get; }
@@ -30,16 +30,16 @@ internal sealed class NodeHarness : IAsyncDisposable
     public LegacyProtocolClient LegacyClient { get; }
 
     /// <summary>Speaks our own protocol to it.</summary>
-    public RingClient Client { get; }
+    public RingClient RingProtocolClient { get; }
 
     /// <summary>The lines on standard output.</summary>
     public string[] OutputLines
     {
         get
         {
-            lock (_output)
+            lock (_standardOutput)
             {
-                return _output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+                return _standardOutput.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
             }
         }
     }
@@ -51,19 +51,19 @@ internal sealed class NodeHarness : IAsyncDisposable
     public string[] UnexpectedErrorLines => DelayWarningFilter.RemoveDelayWarnings(ErrorLines);
 
     /// <summary>Its id as a classic table has it.</summary>
-    public async Task<int> GetLegacyIdAsync() =>
+    public async Task<int> GetLegacyNodeIdAsync() =>
         (await LegacyClient.GetFingerTableAsync(TestContext.Current.CancellationToken)).Id;
 
     /// <summary>Starts one on a free port.</summary>
     public static Task<NodeHarness> StartAsync(Func<HostAndPort, NodeServerOptions> createOptions) =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
             var node = new NodeHarness(FreeAddress.Allocate());
             try
             {
-                node.Server = await NodeServer.StartAsync(
+                node.Server = await NodeServer.StartAndJoinRingAsync(
                     createOptions(node.Address),
-                    new SynchronizedWriter(node._output),
+                    new SynchronizedWriter(node._standardOutput),
                     node._errorLines.Enqueue,
                     TestContext.Current.CancellationToken
                 );
@@ -82,7 +82,7 @@ internal sealed class NodeHarness : IAsyncDisposable
         });
 
     /// <summary>All its places with those before and behind them, as it sees them.</summary>
-    public Task<(NodeRef Self, NodeRef? Predecessor, NodeRef Successor)[]> GetNeighborsAsync() =>
+    public Task<(NodeRef Self, NodeRef? Predecessor, NodeRef Successor)[]> GetVirtualNodeNeighborsAsync() =>
         Server.NodeHost.InvokeOnEventLoopAsync(
             (nodes, _) =>
                 nodes.Select(node => (node.Self, node.RoutingTable.Predecessor, node.RoutingTable.Successor)).ToArray(),
@@ -116,9 +116,9 @@ internal sealed class NodeHarness : IAsyncDisposable
         );
 
     /// <summary>Leaves in order.</summary>
-    public async Task LeaveAsync()
+    public async Task LeaveRingAndDisposeAsync()
     {
-        await Server.LeaveAsync();
+        await Server.LeaveRingAndStopListeningAsync();
         await DisposeAsync();
     }
 
@@ -131,7 +131,7 @@ internal sealed class NodeHarness : IAsyncDisposable
     private void DisposeClients()
     {
         LegacyClient.Dispose();
-        Client.Dispose();
+        RingProtocolClient.Dispose();
     }
 
     /// <summary>The node writes while a test reads.</summary>

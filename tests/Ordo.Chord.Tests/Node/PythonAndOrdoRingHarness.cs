@@ -17,21 +17,21 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
 {
     public const int IdBits = 5;
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan CallAndStabilizationTimeout = TimeSpan.FromSeconds(60);
     private static readonly IdSpace IdSpace = new(IdBits, KeyHashAlgorithm.Adler32);
 
-    private readonly Dictionary<string, LegacyProtocolClient> _clients = [];
+    private readonly Dictionary<string, LegacyProtocolClient> _legacyClientsByAddress = [];
     private readonly List<NodeServer> _ordoNodes = [];
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
     /// <summary>All nodes.</summary>
-    public IReadOnlyCollection<LegacyProtocolClient> Clients => _clients.Values;
+    public IReadOnlyCollection<LegacyProtocolClient> LegacyNodeClients => _legacyClientsByAddress.Values;
 
     /// <summary>Starts a node of ours.</summary>
     public async Task<NodeServer> StartOrdoNodeAsync()
     {
-        var node = await NodeServer.StartAsync(
+        var node = await NodeServer.StartAndJoinRingAsync(
             new NodeServerOptions(FreeAddress.Allocate()) { RegistryAddress = registry },
             TextWriter.Null,
             _ => { },
@@ -46,11 +46,11 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     public async Task WaitUntilStableAsync(int nodeCount)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(CancellationToken);
-        timeout.CancelAfter(Timeout);
-        using var client = new LegacyProtocolClient(registry, Timeout);
+        timeout.CancelAfter(CallAndStabilizationTimeout);
+        using var client = new LegacyProtocolClient(registry, CallAndStabilizationTimeout);
         while (
             await GetRegistryTableAsync(client, timeout.Token) is var table
-            && (table.Nodes.Count != nodeCount || !await IsStableAsync(table, timeout.Token))
+            && (table.Nodes.Count != nodeCount || !await SyncClientsAndCheckFingersAsync(table, timeout.Token))
         )
         {
             timeout.Token.ThrowIfCancellationRequested();
@@ -58,9 +58,9 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     }
 
     /// <summary>Where a key belongs by the registry's table.</summary>
-    public async Task<RegisteredNode> FindOwnerAsync(string key)
+    public async Task<RegisteredNode> FindKeyOwnerAsync(string key)
     {
-        using var client = new LegacyProtocolClient(registry, Timeout);
+        using var client = new LegacyProtocolClient(registry, CallAndStabilizationTimeout);
         return (await GetRegistryTableAsync(client, CancellationToken)).FindSuccessor(
             IdSpace.ToLegacyId(IdSpace.HashKey(key))
         );
@@ -68,7 +68,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var client in Clients)
+        foreach (var client in LegacyNodeClients)
         {
             client.Dispose();
         }
@@ -85,7 +85,7 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
     )
     {
         var nodes = new List<RegisteredNode>();
-        foreach (var text in (await client.GetChordInfoAsync(cancellation)).Info)
+        foreach (var text in (await client.GetRegisteredNodesAsync(cancellation)).Info)
         {
             Assert.True(LegacyNodeEntry.TryParse(text, out var entry));
             nodes.Add(new RegisteredNode(entry.Id, entry.Address));
@@ -94,20 +94,23 @@ internal sealed class PythonAndOrdoRingHarness(HostAndPort registry) : IAsyncDis
         return RegistryTable.Restore(IdBits, 0, 0, nodes)!;
     }
 
-    private async Task<bool> IsStableAsync(RegistryTable table, CancellationToken cancellation)
+    private async Task<bool> SyncClientsAndCheckFingersAsync(RegistryTable table, CancellationToken cancellation)
     {
-        foreach (var address in _clients.Keys.Except(table.Nodes.Select(node => node.Address)).ToList())
+        foreach (var address in _legacyClientsByAddress.Keys.Except(table.Nodes.Select(node => node.Address)).ToList())
         {
-            _clients.Remove(address, out var removed);
+            _legacyClientsByAddress.Remove(address, out var removed);
             removed!.Dispose();
         }
 
         foreach (var node in table.Nodes)
         {
-            if (!_clients.TryGetValue(node.Address, out var client))
+            if (!_legacyClientsByAddress.TryGetValue(node.Address, out var client))
             {
                 Assert.True(HostAndPort.TryParse(node.Address, out var address));
-                _clients.Add(node.Address, client = new LegacyProtocolClient(address, Timeout));
+                _legacyClientsByAddress.Add(
+                    node.Address,
+                    client = new LegacyProtocolClient(address, CallAndStabilizationTimeout)
+                );
             }
 
             if (!await HasExpectedFingersAsync(client, table, node, cancellation))

@@ -9,26 +9,26 @@ namespace Ordo.Chord.Tests.Node;
 [Tier(TestTier.Integration)]
 public sealed class PythonAndOrdoRingTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Keys_are_found_through_every_node_with_the_Ordo_registry()
     {
         await using var registry = await RegistryHarness.StartAsync(
-            _directory["data"],
+            _tempFolder["data"],
             PythonAndOrdoRingHarness.IdBits
         );
         await using var ring = new PythonAndOrdoRingHarness(registry.Address);
         await ring.StartOrdoNodeAsync();
         await using var second = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await second.WaitForJsonPropertyAsync("id", 26);
+        await second.WaitForJsonLineWithValueAsync("id", 26);
         await ring.StartOrdoNodeAsync();
         await using var fourth = PythonPeer.Start("node", registry.Address, FreeAddress.Allocate());
-        await fourth.WaitForJsonPropertyAsync("id", 16);
+        await fourth.WaitForJsonLineWithValueAsync("id", 16);
         await ring.StartOrdoNodeAsync();
         await ring.WaitUntilStableAsync(5);
         var keys = await SaveKeysAsync(ring, 60);
@@ -75,7 +75,7 @@ public sealed class PythonAndOrdoRingTests : IDisposable
         await ring.WaitUntilStableAsync(3);
         await AssertKeysFoundAsync(ring, keys);
 
-        await node.LeaveAsync();
+        await node.LeaveRingAndStopListeningAsync();
         await ring.WaitUntilStableAsync(2);
         await AssertKeysFoundAsync(ring, keys);
     }
@@ -91,9 +91,9 @@ public sealed class PythonAndOrdoRingTests : IDisposable
         foreach (var key in keys)
         {
             var saved = await ring
-                .Clients.ElementAt(random.Next(ring.Clients.Count))
+                .LegacyNodeClients.ElementAt(random.Next(ring.LegacyNodeClients.Count))
                 .SaveAsync(key, $"text of {key}", CancellationToken);
-            Assert.Equal((true, $"{(await ring.FindOwnerAsync(key)).Id}"), (saved.State, saved.Message));
+            Assert.Equal((true, $"{(await ring.FindKeyOwnerAsync(key)).Id}"), (saved.State, saved.Message));
         }
 
         return keys;
@@ -103,8 +103,8 @@ public sealed class PythonAndOrdoRingTests : IDisposable
     {
         foreach (var key in keys)
         {
-            var owner = await ring.FindOwnerAsync(key);
-            foreach (var client in ring.Clients)
+            var owner = await ring.FindKeyOwnerAsync(key);
+            foreach (var client in ring.LegacyNodeClients)
             {
                 var found = await client.FindAsync(key, CancellationToken);
                 Assert.Equal(

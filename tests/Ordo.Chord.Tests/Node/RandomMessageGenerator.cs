@@ -40,7 +40,7 @@ internal sealed class RandomMessageGenerator(Random random)
     /// <summary>A message of a kind.</summary>
     public RingMessage CreateMessage(Type messageType)
     {
-        var message = (RingMessage)CreateInstance(messageType);
+        var message = (RingMessage)CreateRandomInstance(messageType);
         return message switch
         {
             OperationOutcome
@@ -81,22 +81,22 @@ internal sealed class RandomMessageGenerator(Random random)
     private static PropertyInfo[] GetWritableProperties(Type type) =>
         [.. type.GetProperties().Where(property => property.CanWrite)];
 
-    private object CreateInstance(Type type)
+    private object CreateRandomInstance(Type type)
     {
         var constructor = type.GetConstructors().MaxBy(constructor => constructor.GetParameters().Length)!;
-        var instance = constructor.Invoke([.. constructor.GetParameters().Select(CreateArgument)]);
+        var instance = constructor.Invoke([.. constructor.GetParameters().Select(CreateRandomArgument)]);
         foreach (
             var extraProperty in GetWritableProperties(type)
                 .ExceptBy(constructor.GetParameters().Select(parameter => parameter.Name!), property => property.Name)
         )
         {
-            extraProperty.SetValue(instance, CreateValue(extraProperty.PropertyType, maxCount: 5));
+            extraProperty.SetValue(instance, CreateRandomValue(extraProperty.PropertyType, maxCount: 5));
         }
 
         return instance;
     }
 
-    private object? CreateArgument(ParameterInfo parameter)
+    private object? CreateRandomArgument(ParameterInfo parameter)
     {
         var info = NullabilityContext.Create(parameter);
         var type = Nullable.GetUnderlyingType(parameter.ParameterType) ?? parameter.ParameterType;
@@ -108,13 +108,13 @@ internal sealed class RandomMessageGenerator(Random random)
         // An empty problem is none.
         return parameter.Name == "Error"
             ? "too late"
-            : CreateValue(
+            : CreateRandomValue(
                 type,
                 parameter.Name == nameof(StoreEntry.RecentOperationIds) ? StoreEntry.MaxRecentOperationIds : 5
             );
     }
 
-    private object CreateValue(Type type, int maxCount)
+    private object CreateRandomValue(Type type, int maxCount)
     {
         if (type == typeof(RingId))
         {
@@ -142,7 +142,7 @@ internal sealed class RandomMessageGenerator(Random random)
             var list = Array.CreateInstance(itemType, random.Next(maxCount + 1));
             for (var i = 0; i < list.Length; i++)
             {
-                list.SetValue(CreateValue(itemType, maxCount), i);
+                list.SetValue(CreateRandomValue(itemType, maxCount), i);
             }
 
             return list;
@@ -159,7 +159,7 @@ internal sealed class RandomMessageGenerator(Random random)
             TypeCode.Int64 => random.NextInt64(long.MinValue, long.MaxValue),
             TypeCode.Int32 => random.Next(int.MinValue, int.MaxValue),
             TypeCode.Boolean => random.Next(2) == 0,
-            _ => CreateInstance(type),
+            _ => CreateRandomInstance(type),
         };
     }
 

@@ -19,25 +19,25 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
     /// <summary>
     /// A key for each place: letters only, since nodes of the reference take anything else for a place.
     /// </summary>
-    private static readonly string[] Keys =
+    private static readonly string[] OneKeyPerRingId =
     [
         .. Enumerable
             .Range(0, 32)
             .Select(id => EnumerateThreeLetterKeys().First(word => IdSpace.HashKey(word) == IdSpace.NumberToId(id))),
     ];
 
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Keys_move_between_Ordo_and_reference_nodes_on_join_and_leave()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 1);
-        foreach (var key in Keys)
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 1);
+        foreach (var key in OneKeyPerRingId)
         {
             Assert.True((await ring[0].LegacyClient.SaveAsync(key, $"text of {key}", CancellationToken)).State);
         }
@@ -45,11 +45,11 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         // A node of the reference takes 25 and 26 from ours; then 3 to 16; ours takes 25 from one of the reference.
         var (second, fourth) = (FreeAddress.Allocate(), FreeAddress.Allocate());
         await using var python26 = PythonPeer.Start("reference", registry.Address, second);
-        await python26.WaitForJsonPropertyAsync("id", 26);
+        await python26.WaitForJsonLineWithValueAsync("id", 26);
         await WaitUntilKeysFoundAsync(registry, "A node of the reference came", ring[0].Address, second);
         var ordo2 = await ring.AddNodeAsync(new Random(1));
         await using var python16 = PythonPeer.Start("reference", registry.Address, fourth);
-        await python16.WaitForJsonPropertyAsync("id", 16);
+        await python16.WaitForJsonLineWithValueAsync("id", 16);
         await WaitUntilKeysFoundAsync(
             registry,
             "Another node of the reference came",
@@ -63,18 +63,18 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         HostAndPort[] all = [ring[0].Address, second, ordo2.Address, fourth, ordo31.Address, ordo25.Address];
         await WaitUntilKeysFoundAsync(registry, "All six are there", all);
 
-        await RemoveAndSaveKeysAsync(all);
+        await AssertRemoveAndResaveWorkAsync(all);
         await WaitUntilKeysFoundAsync(registry, "All was removed and saved anew", all);
 
-        await ring.LeaveNodeAsync(ordo25);
+        await ring.RemoveNodeGracefullyAsync(ordo25);
         await WaitUntilKeysFoundAsync(
             registry,
             "Ours left, with the reference behind it",
             [.. all.Except([ordo25.Address])]
         );
-        python16.RequestStop();
-        await python16.WaitForJsonPropertyAsync("left", 16);
-        await python16.WaitForJsonPropertyAsync("saved", 14);
+        python16.CloseInputToRequestStop();
+        await python16.WaitForJsonLineWithValueAsync("left", 16);
+        await python16.WaitForJsonLineWithValueAsync("saved", 14);
         await WaitUntilKeysFoundAsync(
             registry,
             "One of the reference left, with ours behind it",
@@ -86,11 +86,11 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
 
         // What only a node of the reference had is gone with it, and nothing else.
         await python26.KillAsync();
-        await registry.WaitForTableAsync(table => table.Nodes.Count == 3);
+        await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 3);
         await WaitUntilKeysFoundAsync(
             registry,
             "One of the reference was killed",
-            Keys.Where(key => IdSpace.ToLegacyId(IdSpace.HashKey(key)) is not (25 or 26)),
+            OneKeyPerRingId.Where(key => IdSpace.ToLegacyId(IdSpace.HashKey(key)) is not (25 or 26)),
             [.. ring.Nodes.Select(node => node.Address)]
         );
         Assert.All(ring.Nodes, node => Assert.Empty(node.UnexpectedErrorLines));
@@ -102,36 +102,39 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         var address = FreeAddress.Allocate();
         await using var registry = PythonPeer.Start("ring", 5, address);
         await registry.ReadJsonLineAsync();
-        await using var ring = await RingHarness.StartWithRegistryAsync(address, 4);
-        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetLegacyIdAsync()));
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(address, 4);
+        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetLegacyNodeIdAsync()));
         Assert.Equal([24, 26, 2, 16], ids);
-        await ring.SaveKeysAsync(Keys, new Random(1));
+        await ring.SaveKeysAsync(OneKeyPerRingId, new Random(1));
         await RingWait.UntilAsync(
-            () => ring.AreAllKeysReadableAsync(Keys),
+            () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
             () => "Not all keys are where they belong."
         );
 
-        await ring.LeaveNodeAsync(ring[0]);
-        await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(Keys), () => "A node left, and keys are gone.");
+        await ring.RemoveNodeGracefullyAsync(ring[0]);
+        await RingWait.UntilAsync(
+            () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
+            () => "A node left, and keys are gone."
+        );
 
         // It never learns that a node is dead: the others go on without it.
         var crashed = ring[0];
         ring.Nodes.Remove(crashed);
         await crashed.DisposeAsync();
         await RingWait.UntilAsync(
-            () => ring.AreAllKeysReadableAsync(Keys),
+            () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
             () => "A node vanished, and keys are gone."
         );
 
         // It stumbles over the id of a node that it does not know: the node comes again.
-        using var client = new LegacyProtocolClient(address, RingWait.Timeout);
-        await client.DeregisterAsync(await ring[0].GetLegacyIdAsync(), CancellationToken);
+        using var client = new LegacyProtocolClient(address, RingWait.ConditionTimeout);
+        await client.DeregisterAsync(await ring[0].GetLegacyNodeIdAsync(), CancellationToken);
         await RingWait.UntilAsync(
             () => ring[0].ErrorLines.Length > 0,
             "The node does not notice that it was taken out."
         );
         await RingWait.UntilAsync(
-            () => ring.AreAllKeysReadableAsync(Keys),
+            () => ring.AreAllKeysReadableAsync(OneKeyPerRingId),
             () => "A node came again, and keys are gone."
         );
     }
@@ -139,14 +142,14 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
     [Fact]
     public async Task Python_client_works_with_the_compatibility_services()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 6);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 6);
         await using var python = PythonPeer.Start("facade", registry.Address, ring[5].Address);
         var result = await python.ReadJsonLineAsync();
-        Assert.Equal(["registry", "node 25"], GetStrings(result, "types"));
-        Assert.Equal(["24", "26", "2", "16", "31", "25"], GetStrings(result, "ring"));
-        Assert.Equal(["26", "31", "2", "16"], GetStrings(result, "table"));
-        Assert.Equal(["24", "False", "24", "24", "False", "True", "False"], GetStrings(result, "actions"));
+        Assert.Equal(["registry", "node 25"], GetJsonStringArray(result, "types"));
+        Assert.Equal(["24", "26", "2", "16", "31", "25"], GetJsonStringArray(result, "ring"));
+        Assert.Equal(["26", "31", "2", "16"], GetJsonStringArray(result, "table"));
+        Assert.Equal(["24", "False", "24", "24", "False", "True", "False"], GetJsonStringArray(result, "actions"));
     }
 
     private static IEnumerable<string> EnumerateThreeLetterKeys() =>
@@ -154,11 +157,11 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
             .Range(0, 26 * 26 * 26)
             .Select(i => $"{(char)('a' + (i / 676))}{(char)('a' + (i / 26 % 26))}{(char)('a' + (i % 26))}");
 
-    private static IEnumerable<string?> GetStrings(JsonElement result, string name) =>
+    private static IEnumerable<string?> GetJsonStringArray(JsonElement result, string name) =>
         result.GetProperty(name).EnumerateArray().Select(text => text.GetString());
 
     private Task WaitUntilKeysFoundAsync(RegistryHarness registry, string stage, params HostAndPort[] nodes) =>
-        WaitUntilKeysFoundAsync(registry, stage, Keys, nodes);
+        WaitUntilKeysFoundAsync(registry, stage, OneKeyPerRingId, nodes);
 
     /// <summary>Waits until each of these nodes finds each key on the node behind its place.</summary>
     private async Task WaitUntilKeysFoundAsync(
@@ -175,7 +178,7 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
             {
                 foreach (var key in keys)
                 {
-                    var owner = registry.Table.FindSuccessor(IdSpace.ToLegacyId(IdSpace.HashKey(key)));
+                    var owner = registry.CurrentRegistryTable.FindSuccessor(IdSpace.ToLegacyId(IdSpace.HashKey(key)));
                     foreach (var client in clients)
                     {
                         lastError =
@@ -198,16 +201,18 @@ public sealed class ReferenceImplementationInteropTests(ITestOutputHelper output
         clients.ForEach(client => client.Dispose());
     }
 
-    private static async Task RemoveAndSaveKeysAsync(HostAndPort[] nodes)
+    private static async Task AssertRemoveAndResaveWorkAsync(HostAndPort[] nodes)
     {
         var clients = nodes.Select(node => new LegacyProtocolClient(node, RegistryHarness.CallTimeout)).ToList();
-        for (var i = 0; i < Keys.Length; i++)
+        for (var i = 0; i < OneKeyPerRingId.Length; i++)
         {
             var (first, second) = (clients[i % clients.Count], clients[(i + 1) % clients.Count]);
-            Assert.True((await first.RemoveAsync(Keys[i], CancellationToken)).State);
-            Assert.False((await second.FindAsync(Keys[i], CancellationToken)).State);
-            Assert.True((await second.SaveAsync(Keys[i], $"text of {Keys[i]}", CancellationToken)).State);
-            Assert.False((await first.SaveAsync(Keys[i], "another", CancellationToken)).State);
+            Assert.True((await first.RemoveAsync(OneKeyPerRingId[i], CancellationToken)).State);
+            Assert.False((await second.FindAsync(OneKeyPerRingId[i], CancellationToken)).State);
+            Assert.True(
+                (await second.SaveAsync(OneKeyPerRingId[i], $"text of {OneKeyPerRingId[i]}", CancellationToken)).State
+            );
+            Assert.False((await first.SaveAsync(OneKeyPerRingId[i], "another", CancellationToken)).State);
         }
 
         clients.ForEach(client => client.Dispose());

@@ -10,17 +10,17 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>Nodes over real connections, in the ring of our registry (specs/s08).</summary>
 public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Reproduces_the_reference_session_exactly()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 6);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 6);
         Assert.Equal(
             [
                 "assigned node_id=24, successor_id=24, predecessor_id=24",
@@ -52,7 +52,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             ],
             table.FingerTable
         );
-        Assert.Equal("Node", await first.LegacyClient.GetConnectionTypeAsync(CancellationToken));
+        Assert.Equal("Node", await first.LegacyClient.GetPeerTypeAsync(CancellationToken));
 
         foreach (var node in ring.Nodes)
         {
@@ -72,8 +72,8 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Node_rejects_registry_methods_and_unknown_IDs()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 2);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 2);
         var failure = await Assert.ThrowsAsync<RpcException>(() =>
             ring[0].LegacyClient.RegisterAsync(FreeAddress.Allocate(), CancellationToken)
         );
@@ -91,7 +91,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             "The node 7 is not in the chord.",
             (
                 await Assert.ThrowsAsync<RpcException>(() =>
-                    registry.Client.PopulateFingerTableAsync(7, CancellationToken)
+                    registry.Client.GetFingerTableFromRegistryAsync(7, CancellationToken)
                 )
             )
                 .Status
@@ -101,7 +101,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             StatusCode.NotFound,
             (
                 await Assert.ThrowsAsync<RpcException>(() =>
-                    ring[0].Client.DescribeNodeAsync(Chord.Core.RingId.PowerOfTwo(3), CancellationToken)
+                    ring[0].RingProtocolClient.DescribeNodeAsync(Chord.Core.RingId.PowerOfTwo(3), CancellationToken)
                 )
             ).StatusCode
         );
@@ -111,8 +111,8 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
     public async Task Keys_stay_readable_as_nodes_join_leave_and_crash()
     {
         var random = new Random(TestSeed.Get());
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"], bits: 16);
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 4);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"], bits: 16);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 4);
         var keys = Enumerable.Range(0, 200).Select(i => $"{i} {random.Next():x}").ToList();
         await ring.SaveKeysAsync(keys, random);
         await RingWait.UntilAsync(
@@ -125,7 +125,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             () => ring.AreAllKeysReadableAsync(keys),
             () => "A node came, and not all keys are where they belong."
         );
-        await ring.LeaveNodeAsync(ring[1]);
+        await ring.RemoveNodeGracefullyAsync(ring[1]);
         await RingWait.UntilAsync(
             () => ring.AreAllKeysReadableAsync(keys),
             () => "A node left, and not all keys are where they belong."
@@ -138,20 +138,22 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             () => "A node vanished, and not all keys are where they belong."
         );
         output.WriteLine($"healed within {recoveryTime}");
-        await registry.WaitForTableAsync(table => table.Nodes.Count == 3);
+        await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 3);
     }
 
     [Fact]
     public async Task Full_ring_rejects_a_new_node()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"], bits: 1);
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 2);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"], bits: 1);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 2);
         var failure = await Assert.ThrowsAsync<RpcException>(() => ring.AddNodeAsync(new Random(1)));
         Assert.Equal(
             (StatusCode.FailedPrecondition, "The chord is currently full"),
             (failure.StatusCode, failure.Status.Detail)
         );
-        Assert.True((await ring[0].Client.PutAsync("Kazan", "t", onlyIfAbsent: true, CancellationToken)).Saved);
+        Assert.True(
+            (await ring[0].RingProtocolClient.PutAsync("Kazan", "t", onlyIfAbsent: true, CancellationToken)).Saved
+        );
     }
 
     [Fact]
@@ -159,7 +161,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
     {
         var address = FreeAddress.Allocate();
         var registry = await StartRegistryAsync(address, "data");
-        await using var ring = await RingHarness.StartWithRegistryAsync(address, 3);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(address, 3);
         await registry.DisposeAsync();
         var (unreachableMessage, recoveredMessage) = (
             $"the registry at {address} does not answer (",
@@ -205,7 +207,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
     {
         var address = FreeAddress.Allocate();
         var registry = await StartRegistryAsync(address, "data");
-        await using var ring = await RingHarness.StartWithRegistryAsync(address, 4);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(address, 4);
         string[] keys = ["Kazan", "some key", "alpha", "key1", "a", "", "24", "Казань", "omega", "b", "c", "d"];
         await ring.SaveKeysAsync(keys, new Random(1));
         await registry.DisposeAsync();
@@ -217,15 +219,15 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         );
         await ring.WaitUntilStableAsync();
         await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are gone.");
-        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetLegacyIdAsync()));
+        var ids = await Task.WhenAll(ring.Nodes.Select(node => node.GetLegacyNodeIdAsync()));
         Assert.Equal([2, 16, 24, 26], ids.Order());
     }
 
     [Fact]
     public async Task Deregistered_node_rejoins_with_its_keys()
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        await using var ring = await RingHarness.StartWithRegistryAsync(registry.Address, 3);
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        await using var ring = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 3);
         string[] keys = ["Kazan", "some key", "alpha", "key1", "a", "", "b", "c"];
         await ring.SaveKeysAsync(keys, new Random(1));
         await registry.Client.DeregisterAsync(24, CancellationToken);
@@ -233,7 +235,7 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
         await RingWait.UntilAsync(() => ring[0].ErrorLines.Contains(expectedMessage), "The node does not notice.");
         await ring.WaitUntilStableAsync();
         await RingWait.UntilAsync(() => ring.AreAllKeysReadableAsync(keys), () => "Keys are gone.");
-        Assert.Equal(3, registry.Table.Nodes.Count);
+        Assert.Equal(3, registry.CurrentRegistryTable.Nodes.Count);
     }
 
     private static async Task AssertSaveFindRemoveAsync(NodeHarness node, string owner)
@@ -247,7 +249,10 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
             (true, 24, owner, "True, Kazan is saved in node 24"),
             (found.State, found.Id, found.Addr, found.Message)
         );
-        Assert.Equal("This is text for Kazan", (await node.Client.GetAsync("Kazan", CancellationToken)).Text);
+        Assert.Equal(
+            "This is text for Kazan",
+            (await node.RingProtocolClient.GetAsync("Kazan", CancellationToken)).Text
+        );
         var removed = await node.LegacyClient.RemoveAsync("Kazan", CancellationToken);
         Assert.Equal((true, "24"), (removed.State, removed.Message));
         var absent = await node.LegacyClient.RemoveAsync("Kazan", CancellationToken);
@@ -261,9 +266,9 @@ public sealed class RegistryRingTests(ITestOutputHelper output) : IDisposable
 
     private Task<RegistryServer> StartRegistryAsync(HostAndPort address, string directoryName) =>
         RegistryServer.StartAsync(
-            new RegistryOptions(address, 5, _directory[directoryName])
+            new RegistryOptions(address, 5, _tempFolder[directoryName])
             {
-                FailureDetectorOptions = RegistryHarness.LenientDetectorOptions,
+                FailureDetectorOptions = RegistryHarness.LenientFailureDetectorOptions,
             },
             _ => { },
             _ => { }

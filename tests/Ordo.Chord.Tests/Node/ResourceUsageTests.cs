@@ -7,11 +7,11 @@ namespace Ordo.Chord.Tests.Node;
 /// <summary>What remains of nodes that have ended, and what a ring does that nobody asks.</summary>
 public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Theory]
     [InlineData(true)]
@@ -37,7 +37,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
     [Fact]
     public async Task Idle_ring_runs_few_event_loop_steps()
     {
-        await using var ring = await RingHarness.StartStandaloneAsync(6, new Random(1));
+        await using var ring = await InProcessRingHarness.StartStandaloneAsync(6, new Random(1));
         var (start, initialCpuTime) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
         var steps = ring.Nodes.Sum(node => node.Server.NodeHost.EventLoopStepCount);
         await RingWait.UntilAsync(
@@ -57,9 +57,9 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
     [MethodImpl(MethodImplOptions.NoInlining)]
     private async Task<(HashSet<int> Ports, List<WeakReference> Hosts)> RunAndStopRingsAsync(bool graceful)
     {
-        await using var registry = await RegistryHarness.StartAsync(_directory["data"]);
-        var registryRing = await RingHarness.StartWithRegistryAsync(registry.Address, 2);
-        var standaloneRing = await RingHarness.StartStandaloneAsync(3, new Random(1));
+        await using var registry = await RegistryHarness.StartAsync(_tempFolder["data"]);
+        var registryRing = await InProcessRingHarness.StartWithRegistryAsync(registry.Address, 2);
+        var standaloneRing = await InProcessRingHarness.StartStandaloneAsync(3, new Random(1));
         var ports = new HashSet<int>();
         var hosts = new List<WeakReference>();
         foreach (var ring in new[] { registryRing, standaloneRing })
@@ -69,7 +69,7 @@ public sealed class ResourceUsageTests(ITestOutputHelper output) : IDisposable
             hosts.AddRange(ring.Nodes.Select(node => new WeakReference(node.Server.NodeHost)));
             while (graceful && ring.Nodes.Count > 0)
             {
-                await ring.LeaveNodeAsync(ring[0]);
+                await ring.RemoveNodeGracefullyAsync(ring[0]);
             }
 
             await ring.DisposeAsync();

@@ -59,7 +59,7 @@ public sealed class RingMessageCodecTests(ITestOutputHelper output)
                         )
                     )
                     .ToByteArray();
-                rejectedCount += TryDecode(CorruptBytes(bytes[..Math.Min(bytes.Length, 4_096)], random)) is null
+                rejectedCount += TryDecode(MutateBytesRandomly(bytes[..Math.Min(bytes.Length, 4_096)], random)) is null
                     ? 1
                     : 0;
             }
@@ -201,7 +201,7 @@ public sealed class RingMessageCodecTests(ITestOutputHelper output)
         }
     }
 
-    private static byte[] CorruptBytes(byte[] bytes, Random random)
+    private static byte[] MutateBytesRandomly(byte[] bytes, Random random)
     {
         for (var mutations = random.Next(1, 4); mutations > 0; mutations--)
         {

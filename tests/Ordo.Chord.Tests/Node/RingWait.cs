@@ -7,7 +7,7 @@ namespace Ordo.Chord.Tests.Node;
 internal static class RingWait
 {
     /// <summary>A ring heals within seconds; only one that never does meets this, on whatever machine.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan ConditionTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Waits until a condition holds; a call that does not end well means that it does not hold yet.</summary>
     /// <param name="condition">What must come true.</param>
@@ -16,7 +16,7 @@ internal static class RingWait
     public static async Task<TimeSpan> UntilAsync(Func<Task<bool>> condition, Func<string> failureMessage)
     {
         var start = TimeProvider.System.GetTimestamp();
-        await Eventually.TrueAsync(failureMessage, () => EvaluateConditionAsync(condition), Timeout);
+        await Eventually.TrueAsync(failureMessage, () => EvaluateIgnoringRpcErrorsAsync(condition), ConditionTimeout);
         return TimeProvider.System.GetElapsedTime(start);
     }
 
@@ -25,17 +25,17 @@ internal static class RingWait
         UntilAsync(() => Task.FromResult(condition()), () => failureMessage);
 
     /// <summary>Waits until somebody who is about to begin answers.</summary>
-    public static Task UntilReachableAsync(LegacyProtocolClient client) =>
+    public static Task UntilPeerIsReachableAsync(LegacyProtocolClient client) =>
         UntilAsync(
             async () =>
             {
-                await client.GetConnectionTypeAsync(TestContext.Current.CancellationToken);
+                await client.GetPeerTypeAsync(TestContext.Current.CancellationToken);
                 return true;
             },
             () => "Nobody answers."
         );
 
-    private static async Task<bool> EvaluateConditionAsync(Func<Task<bool>> condition)
+    private static async Task<bool> EvaluateIgnoringRpcErrorsAsync(Func<Task<bool>> condition)
     {
         try
         {

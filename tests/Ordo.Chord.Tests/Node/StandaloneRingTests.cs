@@ -17,9 +17,13 @@ public sealed class StandaloneRingTests
     [InlineData(6, 1)]
     public async Task Every_key_is_found_at_its_owner_through_every_node(int nodeCount, int virtualNodes)
     {
-        var random = CreateRandom();
-        await using var ring = await RingHarness.StartStandaloneAsync(nodeCount, random, virtualNodes: virtualNodes);
-        var keys = CreateKeys(random, 200 / nodeCount)
+        var random = CreateSeededRandom();
+        await using var ring = await InProcessRingHarness.StartStandaloneAsync(
+            nodeCount,
+            random,
+            virtualNodes: virtualNodes
+        );
+        var keys = CreateRandomKeys(random, 200 / nodeCount)
             .Concat(["", " ", "0", "24", "\"quoted\" 'key'", "línea\nдве 𝄞 \u202e\0", new string('ж', 32 * 1024)])
             .ToList();
         await ring.SaveKeysAsync(keys, random);
@@ -29,14 +33,20 @@ public sealed class StandaloneRingTests
         );
 
         var (key, node) = (keys[0], ring[random.Next(nodeCount)]);
-        Assert.False((await node.Client.PutAsync(key, "another", onlyIfAbsent: true, CancellationToken)).Saved);
-        Assert.True((await node.Client.PutAsync(key, "another", onlyIfAbsent: false, CancellationToken)).Saved);
-        Assert.Equal("another", (await ring[0].Client.GetAsync(key, CancellationToken)).Text);
-        Assert.True((await ring[0].Client.RemoveAsync(key, CancellationToken)).Removed);
-        Assert.False((await node.Client.RemoveAsync(key, CancellationToken)).Removed);
+        Assert.False(
+            (await node.RingProtocolClient.PutAsync(key, "another", onlyIfAbsent: true, CancellationToken)).Saved
+        );
+        Assert.True(
+            (await node.RingProtocolClient.PutAsync(key, "another", onlyIfAbsent: false, CancellationToken)).Saved
+        );
+        Assert.Equal("another", (await ring[0].RingProtocolClient.GetAsync(key, CancellationToken)).Text);
+        Assert.True((await ring[0].RingProtocolClient.RemoveAsync(key, CancellationToken)).Removed);
+        Assert.False((await node.RingProtocolClient.RemoveAsync(key, CancellationToken)).Removed);
         Assert.Equal(
             StatusCode.NotFound,
-            (await Assert.ThrowsAsync<RpcException>(() => node.Client.GetAsync(key, CancellationToken))).StatusCode
+            (
+                await Assert.ThrowsAsync<RpcException>(() => node.RingProtocolClient.GetAsync(key, CancellationToken))
+            ).StatusCode
         );
         Assert.All(ring.Nodes, ringNode => Assert.Empty(ringNode.UnexpectedErrorLines));
     }
@@ -46,11 +56,11 @@ public sealed class StandaloneRingTests
     [InlineData(3)]
     public async Task Key_ranges_are_transferred_on_join_and_leave(int replicas)
     {
-        var random = CreateRandom();
-        await using var ring = await RingHarness.StartStandaloneAsync(4, random, replicas);
-        var keys = CreateKeys(random, 200);
+        var random = CreateSeededRandom();
+        await using var ring = await InProcessRingHarness.StartStandaloneAsync(4, random, replicas);
+        var keys = CreateRandomKeys(random, 200);
         await ring.SaveKeysAsync(keys, random);
-        var before = await GetOwnersAsync(ring);
+        var before = await GetOwnerAddressesByKeyAsync(ring);
 
         var joiner = await ring.AddNodeAsync(random);
         var ownedKeys = await joiner.GetOwnedKeysAsync();
@@ -59,8 +69,8 @@ public sealed class StandaloneRingTests
             () => ring.AreAllKeysReadableAsync(keys),
             () => "A node came, and not all keys are where they belong."
         );
-        var after = await GetOwnersAsync(ring);
-        var successor = (await joiner.GetNeighborsAsync()).Single().Successor.Address;
+        var after = await GetOwnerAddressesByKeyAsync(ring);
+        var successor = (await joiner.GetVirtualNodeNeighborsAsync()).Single().Successor.Address;
         Assert.Equal(
             ownedKeys.Order(StringComparer.Ordinal),
             keys.Where(key => after[key] == $"{joiner.Address}").Order(StringComparer.Ordinal)
@@ -78,7 +88,7 @@ public sealed class StandaloneRingTests
 
         while (ring.Nodes.Count > 1)
         {
-            await ring.LeaveNodeAsync(ring[random.Next(ring.Nodes.Count)]);
+            await ring.RemoveNodeGracefullyAsync(ring[random.Next(ring.Nodes.Count)]);
             await RingWait.UntilAsync(
                 () => ring.AreAllKeysReadableAsync(keys),
                 () => $"With {ring.Nodes.Count} nodes left keys are gone."
@@ -89,17 +99,19 @@ public sealed class StandaloneRingTests
     [Fact]
     public async Task Rejects_oversized_keys_and_texts_and_keeps_serving()
     {
-        await using var ring = await RingHarness.StartStandaloneAsync(3, CreateRandom());
+        await using var ring = await InProcessRingHarness.StartStandaloneAsync(3, CreateSeededRandom());
         var (longKey, longText) = (
             new string('k', ChordOptions.MaxKeyBytes),
             new string('é', ChordOptions.MaxTextBytes / 2)
         );
-        Assert.True((await ring[0].Client.PutAsync(longKey, longText, onlyIfAbsent: false, CancellationToken)).Saved);
-        Assert.Equal(longText, (await ring[1].Client.GetAsync(longKey, CancellationToken)).Text);
+        Assert.True(
+            (await ring[0].RingProtocolClient.PutAsync(longKey, longText, onlyIfAbsent: false, CancellationToken)).Saved
+        );
+        Assert.Equal(longText, (await ring[1].RingProtocolClient.GetAsync(longKey, CancellationToken)).Text);
         Assert.True((await ring[2].LegacyClient.FindAsync(longKey, CancellationToken)).State);
 
         await AssertRejectedAsync(
-            () => ring[1].Client.PutAsync("k", $"{longText}x", onlyIfAbsent: false, CancellationToken),
+            () => ring[1].RingProtocolClient.PutAsync("k", $"{longText}x", onlyIfAbsent: false, CancellationToken),
             "the text has 1048577 bytes, allowed are 1048576"
         );
         await AssertRejectedAsync(
@@ -107,25 +119,25 @@ public sealed class StandaloneRingTests
             "the text has 1048577 bytes, allowed are 1048576"
         );
         await AssertRejectedAsync(
-            () => ring[1].Client.GetAsync($"{longKey}x", CancellationToken),
+            () => ring[1].RingProtocolClient.GetAsync($"{longKey}x", CancellationToken),
             "the key has 65537 bytes, allowed are 65536"
         );
         await AssertRejectedAsync(
             () => ring[1].LegacyClient.FindAsync($"{longKey}x", CancellationToken),
             "the key has 65537 bytes, allowed are 65536"
         );
-        Assert.Equal(longText, (await ring[1].Client.GetAsync(longKey, CancellationToken)).Text);
+        Assert.Equal(longText, (await ring[1].RingProtocolClient.GetAsync(longKey, CancellationToken)).Text);
     }
 
     [Fact]
     public async Task Large_keys_and_texts_are_replicated_to_joining_nodes()
     {
-        var random = CreateRandom();
-        await using var ring = await RingHarness.StartStandaloneAsync(1, random);
+        var random = CreateSeededRandom();
+        await using var ring = await InProcessRingHarness.StartStandaloneAsync(1, random);
         for (var i = 0; i < 100; i++)
         {
             await ring[0]
-                .Client.PutAsync(
+                .RingProtocolClient.PutAsync(
                     $"{i:000}{new string('k', ChordOptions.MaxKeyBytes - 3)}",
                     i % 10 == 0 ? new string('t', ChordOptions.MaxTextBytes) : "t",
                     onlyIfAbsent: false,
@@ -150,7 +162,7 @@ public sealed class StandaloneRingTests
     {
         var address = FreeAddress.Allocate();
         await Assert.ThrowsAsync<CommandException>(() =>
-            NodeServer.StartAsync(
+            NodeServer.StartAndJoinRingAsync(
                 new NodeServerOptions(address) { SeedAddress = address },
                 TextWriter.Null,
                 _ => { },
@@ -187,8 +199,8 @@ public sealed class StandaloneRingTests
             IdBits = 1,
             VirtualNodeCount = 8,
         });
-        Assert.InRange((await node.GetNeighborsAsync()).Length, 1, 2);
-        Assert.True((await node.Client.PutAsync("k", "t", onlyIfAbsent: true, CancellationToken)).Saved);
+        Assert.InRange((await node.GetVirtualNodeNeighborsAsync()).Length, 1, 2);
+        Assert.True((await node.RingProtocolClient.PutAsync("k", "t", onlyIfAbsent: true, CancellationToken)).Saved);
     }
 
     private static async Task AssertRejectedAsync(Func<Task> call, string expectedDetail)
@@ -197,7 +209,7 @@ public sealed class StandaloneRingTests
         Assert.Equal((StatusCode.InvalidArgument, expectedDetail), (failure.StatusCode, failure.Status.Detail));
     }
 
-    private static async Task<Dictionary<string, string>> GetOwnersAsync(RingHarness ring)
+    private static async Task<Dictionary<string, string>> GetOwnerAddressesByKeyAsync(InProcessRingHarness ring)
     {
         var owners = new Dictionary<string, string>();
         foreach (var node in ring.Nodes)
@@ -211,10 +223,10 @@ public sealed class StandaloneRingTests
         return owners;
     }
 
-    private static List<string> CreateKeys(Random random, int count) =>
+    private static List<string> CreateRandomKeys(Random random, int count) =>
         [.. Enumerable.Range(0, count).Select(i => $"{i} {random.Next():x}")];
 
-    private Random CreateRandom()
+    private Random CreateSeededRandom()
     {
         return new Random(TestSeed.Get());
     }

@@ -12,29 +12,29 @@ internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposab
 {
     private readonly TaskCompletionSource _firstProbeSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _secondProbeSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly KestrelHost _server;
+    private readonly KestrelHost _grpcServer;
 
-    private FakeNode(HostAndPort address) => (Address, _server) = (address, ChordListener.Create(address));
+    private FakeNode(HostAndPort address) => (Address, _grpcServer) = (address, ChordGrpcHostFactory.Create(address));
 
     public HostAndPort Address { get; }
 
     /// <summary>What it says.</summary>
-    public int ReportedId { get; set; }
+    public int ReportedNodeId { get; set; }
 
     /// <summary>Completes when it has been asked who it is.</summary>
-    public Task FirstProbeReceived => _firstProbeSignal.Task;
+    public Task FirstProbeReceivedTask => _firstProbeSignal.Task;
 
     /// <summary>Completes when it has been asked once more: it has answered the first time then.</summary>
-    public Task SecondProbeReceived => _secondProbeSignal.Task;
+    public Task SecondProbeReceivedTask => _secondProbeSignal.Task;
 
     /// <summary>Completes what it answers, once it is set: until then it is silent.</summary>
-    public Task ResponseGate { get; set; } = Task.CompletedTask;
+    public Task ProbeResponseGateTask { get; set; } = Task.CompletedTask;
 
     public static async Task<FakeNode> StartAsync(HostAndPort? address = null)
     {
         var node = new FakeNode(address ?? FreeAddress.Allocate());
-        node._server.AddGrpcService(node, ChordListener.MaxMessageBytes);
-        await node._server.StartAsync();
+        node._grpcServer.AddGrpcService(node, ChordGrpcHostFactory.MaxMessageBytes);
+        await node._grpcServer.StartAsync();
         return node;
     }
 
@@ -45,13 +45,13 @@ internal sealed class FakeNode : ChordServices.ChordServicesBase, IAsyncDisposab
             _secondProbeSignal.TrySetResult();
         }
 
-        await ResponseGate.WaitAsync(context.CancellationToken);
-        return new gft_output { Id = ReportedId };
+        await ProbeResponseGateTask.WaitAsync(context.CancellationToken);
+        return new gft_output { Id = ReportedNodeId };
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _server.StopAsync();
-        await _server.DisposeAsync();
+        await _grpcServer.StopAsync();
+        await _grpcServer.DisposeAsync();
     }
 }

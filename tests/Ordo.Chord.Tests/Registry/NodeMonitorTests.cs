@@ -11,27 +11,27 @@ public sealed class NodeMonitorTests : IDisposable
     private static readonly FailureDetectorOptions FastDetectorOptions = new()
     {
         ProbeInterval = TimeSpan.FromMilliseconds(50),
-        RetryDelay = TimeSpan.FromMilliseconds(10),
+        ProbeRetryDelay = TimeSpan.FromMilliseconds(10),
         ResponseTimeout = RegistryHarness.CallTimeout,
         StartupGracePeriod = TimeSpan.FromMinutes(10),
     };
 
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Removes_only_the_dead_node()
     {
         await using var registry = await StartRegistryAsync();
-        await using var liveNode = await StartRegisteredNodeAsync(registry);
-        await using (var dyingNode = await StartRegisteredNodeAsync(registry))
+        await using var liveNode = await StartAndRegisterFakeNodeAsync(registry);
+        await using (var dyingNode = await StartAndRegisterFakeNodeAsync(registry))
         {
-            await dyingNode.FirstProbeReceived;
+            await dyingNode.FirstProbeReceivedTask;
         }
 
-        var table = await registry.WaitForTableAsync(table => table.Nodes.Count == 1);
-        Assert.Equal(liveNode.ReportedId, table.Nodes[0].Id);
+        var table = await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 1);
+        Assert.Equal(liveNode.ReportedNodeId, table.Nodes[0].Id);
         var errorLine = await registry.WaitForErrorLineAsync(line =>
             line.StartsWith("node 26 at 127.0.0.1:", StringComparison.Ordinal)
         );
@@ -47,14 +47,14 @@ public sealed class NodeMonitorTests : IDisposable
                 ResponseTimeout = TimeSpan.FromSeconds(0.3),
             }
         );
-        await using var node = await StartRegisteredNodeAsync(registry);
+        await using var node = await StartAndRegisterFakeNodeAsync(registry);
         await RingWait.UntilAsync(
-            () => node.SecondProbeReceived.IsCompleted || registry.Table.Nodes.Count == 0,
+            () => node.SecondProbeReceivedTask.IsCompleted || registry.CurrentRegistryTable.Nodes.Count == 0,
             "The node is not asked."
         ); // A busy machine makes it silent already.
         var responseGate = new TaskCompletionSource();
-        node.ResponseGate = responseGate.Task;
-        await registry.WaitForTableAsync(table => table.Nodes.Count == 0);
+        node.ProbeResponseGateTask = responseGate.Task;
+        await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 0);
         responseGate.SetResult();
     }
 
@@ -64,12 +64,12 @@ public sealed class NodeMonitorTests : IDisposable
         await using var registry = await StartRegistryAsync();
         var address = FreeAddress.Allocate();
         var id = (await registry.Client.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
-        await using var other = await StartRegisteredNodeAsync(registry);
-        await other.FirstProbeReceived;
+        await using var other = await StartAndRegisterFakeNodeAsync(registry);
+        await other.FirstProbeReceivedTask;
         await using var lateNode = await FakeNode.StartAsync(address);
-        lateNode.ReportedId = id;
-        await lateNode.FirstProbeReceived;
-        Assert.Equal(2, registry.Table.Nodes.Count);
+        lateNode.ReportedNodeId = id;
+        await lateNode.FirstProbeReceivedTask;
+        Assert.Equal(2, registry.CurrentRegistryTable.Nodes.Count);
     }
 
     [Fact]
@@ -77,26 +77,30 @@ public sealed class NodeMonitorTests : IDisposable
     {
         await using var registry = await StartRegistryAsync();
         HostAndPort address;
-        await using (var first = await StartRegisteredNodeAsync(registry))
+        await using (var first = await StartAndRegisterFakeNodeAsync(registry))
         {
-            await first.FirstProbeReceived;
+            await first.FirstProbeReceivedTask;
             address = first.Address;
         }
 
         await using var second = await FakeNode.StartAsync(address);
-        second.ReportedId = (await registry.Client.RegisterAsync(address, TestContext.Current.CancellationToken)).Id;
-        var table = await registry.WaitForTableAsync(table => table.Nodes.Count == 1);
-        Assert.Equal(second.ReportedId, table.Nodes[0].Id);
-        Assert.NotEqual(24, second.ReportedId);
+        second.ReportedNodeId = (
+            await registry.Client.RegisterAsync(address, TestContext.Current.CancellationToken)
+        ).Id;
+        var table = await registry.WaitForTableConditionAsync(table => table.Nodes.Count == 1);
+        Assert.Equal(second.ReportedNodeId, table.Nodes[0].Id);
+        Assert.NotEqual(24, second.ReportedNodeId);
     }
 
-    private static async Task<FakeNode> StartRegisteredNodeAsync(RegistryHarness registry)
+    private static async Task<FakeNode> StartAndRegisterFakeNodeAsync(RegistryHarness registry)
     {
         var node = await FakeNode.StartAsync();
-        node.ReportedId = (await registry.Client.RegisterAsync(node.Address, TestContext.Current.CancellationToken)).Id;
+        node.ReportedNodeId = (
+            await registry.Client.RegisterAsync(node.Address, TestContext.Current.CancellationToken)
+        ).Id;
         return node;
     }
 
     private Task<RegistryHarness> StartRegistryAsync(FailureDetectorOptions? detectorOptions = null) =>
-        RegistryHarness.StartAsync(_directory["data"], detectorOptions: detectorOptions ?? FastDetectorOptions);
+        RegistryHarness.StartAsync(_tempFolder["data"], detectorOptions: detectorOptions ?? FastDetectorOptions);
 }

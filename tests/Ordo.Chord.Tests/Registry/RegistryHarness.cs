@@ -17,14 +17,14 @@ internal sealed class RegistryHarness : IAsyncDisposable
     /// A busy machine kills nobody: nodes have all the time of a test to begin and to answer, and those that refuse are
     /// still found.
     /// </summary>
-    public static readonly FailureDetectorOptions LenientDetectorOptions = new()
+    public static readonly FailureDetectorOptions LenientFailureDetectorOptions = new()
     {
         StartupGracePeriod = TimeSpan.FromMinutes(10),
         ResponseTimeout = CallTimeout,
     };
 
-    private readonly CapturedLines _outputLines = new();
-    private readonly CapturedLines _errorLines = new();
+    private readonly CapturedOutputLines _outputLines = new();
+    private readonly CapturedOutputLines _errorLines = new();
 
     private RegistryHarness(HostAndPort address) =>
         (Address, Client) = (address, new LegacyProtocolClient(address, CallTimeout));
@@ -35,7 +35,7 @@ internal sealed class RegistryHarness : IAsyncDisposable
 
     public RegistryServer Server { get; private set; } = null!;
 
-    public RegistryTable Table => Server.TableManager.Table;
+    public RegistryTable CurrentRegistryTable => Server.TableManager.Table;
 
     /// <summary>The lines on standard output.</summary>
     public string[] OutputLines => [.. _outputLines.Lines];
@@ -49,20 +49,20 @@ internal sealed class RegistryHarness : IAsyncDisposable
         bool resetIfAllNodesDead = false,
         FailureDetectorOptions? detectorOptions = null
     ) =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
             var registry = new RegistryHarness(FreeAddress.Allocate());
             var options = new RegistryOptions(registry.Address, bits, dataDirectory)
             {
                 ResetIfAllNodesDead = resetIfAllNodesDead,
-                FailureDetectorOptions = detectorOptions ?? LenientDetectorOptions,
+                FailureDetectorOptions = detectorOptions ?? LenientFailureDetectorOptions,
             };
             try
             {
                 registry.Server = await RegistryServer.StartAsync(
                     options,
-                    registry._outputLines.Add,
-                    registry._errorLines.Add
+                    registry._outputLines.AddLineOrMarkEnd,
+                    registry._errorLines.AddLineOrMarkEnd
                 );
                 return registry;
             }
@@ -79,7 +79,7 @@ internal sealed class RegistryHarness : IAsyncDisposable
         });
 
     /// <summary>Waits until the table is as it should be.</summary>
-    public async Task<RegistryTable> WaitForTableAsync(Func<RegistryTable, bool> condition)
+    public async Task<RegistryTable> WaitForTableConditionAsync(Func<RegistryTable, bool> condition)
     {
         await RingWait.UntilAsync(
             () => condition(Server.TableManager.Table),

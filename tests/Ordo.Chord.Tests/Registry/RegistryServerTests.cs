@@ -8,11 +8,11 @@ namespace Ordo.Chord.Tests.Registry;
 /// <summary>The registry over the wire of specs/s08 §3, with its lines of §4.</summary>
 public sealed class RegistryServerTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
     private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public async Task Six_nodes_register_as_in_the_reference_session()
@@ -34,7 +34,7 @@ public sealed class RegistryServerTests : IDisposable
             ],
             registry.OutputLines
         );
-        var info = await registry.Client.GetChordInfoAsync(CancellationToken);
+        var info = await registry.Client.GetRegisteredNodesAsync(CancellationToken);
         Assert.Equal(
             [
                 "(24, 127.0.0.1:5001)",
@@ -46,7 +46,7 @@ public sealed class RegistryServerTests : IDisposable
             ],
             info.Info
         );
-        var fingers = await registry.Client.PopulateFingerTableAsync(24, CancellationToken);
+        var fingers = await registry.Client.GetFingerTableFromRegistryAsync(24, CancellationToken);
         Assert.Equal(16, fingers.Predecessor);
         Assert.Equal(
             [
@@ -58,7 +58,7 @@ public sealed class RegistryServerTests : IDisposable
             ],
             fingers.FingerTable
         );
-        Assert.Equal("Registry", await registry.Client.GetConnectionTypeAsync(CancellationToken));
+        Assert.Equal("Registry", await registry.Client.GetPeerTypeAsync(CancellationToken));
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class RegistryServerTests : IDisposable
         Assert.Equal((true, "Node 24 was deleted successfully"), (firstResponse.State, firstResponse.Message));
         var secondResponse = await registry.Client.DeregisterAsync(24, CancellationToken);
         Assert.Equal((false, "The node 24 is not in the chord."), (secondResponse.State, secondResponse.Message));
-        Assert.Empty((await registry.Client.GetChordInfoAsync(CancellationToken)).Info);
+        Assert.Empty((await registry.Client.GetRegisteredNodesAsync(CancellationToken)).Info);
     }
 
     [Theory]
@@ -94,7 +94,7 @@ public sealed class RegistryServerTests : IDisposable
         await using var registry = await StartRegistryAsync();
         await registry.RegisterNodeAsync(0);
         var failure = await Assert.ThrowsAsync<RpcException>(() =>
-            registry.Client.PopulateFingerTableAsync(id, CancellationToken)
+            registry.Client.GetFingerTableFromRegistryAsync(id, CancellationToken)
         );
         Assert.Equal(
             (StatusCode.NotFound, $"The node {id} is not in the chord."),
@@ -160,8 +160,8 @@ public sealed class RegistryServerTests : IDisposable
         }
 
         await using var restarted = await StartRegistryAsync();
-        Assert.Equal([24, 2], restarted.Table.Nodes.Select(node => node.Id));
-        Assert.Equal(4ul, restarted.Table.Version);
+        Assert.Equal([24, 2], restarted.CurrentRegistryTable.Nodes.Select(node => node.Id));
+        Assert.Equal(4ul, restarted.CurrentRegistryTable.Version);
         Assert.Equal(16, await restarted.RegisterNodeAsync(3));
         Assert.Equal(31, await restarted.RegisterNodeAsync(4));
     }
@@ -175,12 +175,12 @@ public sealed class RegistryServerTests : IDisposable
         }
 
         await using var restarted = await RegistryHarness.StartAsync(
-            _directory["data"],
+            _tempFolder["data"],
             bits: 4,
             resetIfAllNodesDead: true
         );
         Assert.Equal(
-            $"no node of the ring in '{_directory["data"]}' answers: a new ring begins.",
+            $"no node of the ring in '{_tempFolder["data"]}' answers: a new ring begins.",
             Assert.Single(restarted.ErrorLines)
         );
         Assert.Equal(12, await restarted.RegisterNodeAsync(0));
@@ -193,11 +193,11 @@ public sealed class RegistryServerTests : IDisposable
         await using (var registry = await StartRegistryAsync())
         {
             await registry.RegisterNodeAsync(0);
-            node.ReportedId = (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
+            node.ReportedNodeId = (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
         }
 
-        await using var restarted = await RegistryHarness.StartAsync(_directory["data"], resetIfAllNodesDead: true);
-        Assert.Equal([24, 26], restarted.Table.Nodes.Select(entry => entry.Id));
+        await using var restarted = await RegistryHarness.StartAsync(_tempFolder["data"], resetIfAllNodesDead: true);
+        Assert.Equal([24, 26], restarted.CurrentRegistryTable.Nodes.Select(entry => entry.Id));
     }
 
     [Fact]
@@ -206,15 +206,15 @@ public sealed class RegistryServerTests : IDisposable
         await using var node = await FakeNode.StartAsync();
         await using (var registry = await StartRegistryAsync())
         {
-            node.ReportedId = 1 + (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
+            node.ReportedNodeId = 1 + (await registry.Client.RegisterAsync(node.Address, CancellationToken)).Id;
         }
 
         await using var restarted = await RegistryHarness.StartAsync(
-            _directory["data"],
+            _tempFolder["data"],
             bits: 4,
             resetIfAllNodesDead: true
         );
-        Assert.Empty(restarted.Table.Nodes);
+        Assert.Empty(restarted.CurrentRegistryTable.Nodes);
     }
 
     [Fact]
@@ -227,7 +227,7 @@ public sealed class RegistryServerTests : IDisposable
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => StartRegistryAsync(bits: 6));
         Assert.Equal(
-            $"'{_directory["data"]}' holds a ring of m = 5: start the registry with 5, or give another directory with --data.",
+            $"'{_tempFolder["data"]}' holds a ring of m = 5: start the registry with 5, or give another directory with --data.",
             failure.Message
         );
     }
@@ -240,7 +240,7 @@ public sealed class RegistryServerTests : IDisposable
             await registry.RegisterNodeAsync(0);
         }
 
-        var file = Path.Combine(_directory["data"], "table");
+        var file = Path.Combine(_tempFolder["data"], "table");
         var bytes = await File.ReadAllBytesAsync(file, CancellationToken);
         bytes[^1] ^= 1;
         await File.WriteAllBytesAsync(file, bytes, CancellationToken);
@@ -269,14 +269,14 @@ public sealed class RegistryServerTests : IDisposable
     public async Task Start_fails_on_a_port_in_use_and_releases_the_directory()
     {
         await using var registry = await StartRegistryAsync();
-        var options = new RegistryOptions(registry.Address, 5, _directory["other"]);
+        var options = new RegistryOptions(registry.Address, 5, _tempFolder["other"]);
         var failure = await Assert.ThrowsAsync<ListenException>(() =>
             RegistryServer.StartAsync(options, _ => { }, _ => { })
         );
         Assert.Equal($"{registry.Address} is taken: stop what listens there, or choose another port.", failure.Message);
-        await using var other = await RegistryHarness.StartAsync(_directory["other"]);
+        await using var other = await RegistryHarness.StartAsync(_tempFolder["other"]);
     }
 
     private Task<RegistryHarness> StartRegistryAsync(int bits = 5) =>
-        RegistryHarness.StartAsync(_directory["data"], bits);
+        RegistryHarness.StartAsync(_tempFolder["data"], bits);
 }

@@ -11,7 +11,7 @@ public sealed class RegistryTableManagerTests
 {
     private static readonly HostAndPort NodeAddress = new("127.0.0.1", 5001);
 
-    private readonly MemoryDisk _disk = new();
+    private readonly MemoryDisk _memoryDisk = new();
 
     [Fact]
     public void Crash_during_an_update_leaves_the_old_or_the_new_table()
@@ -24,7 +24,7 @@ public sealed class RegistryTableManagerTests
             var manager = CreateManager(disk);
             manager.RegisterNode(NodeAddress);
             manager.RegisterNode(NodeAddress);
-            disk.InjectPermanentFailure(run % 12);
+            disk.InjectFailureUntilRestart(run % 12);
             var acknowledged = ModifyUntilDiskFails(manager, run);
             disk.SimulatePowerLoss(random);
             var recovered = new RegistryTableFile(disk).Load();
@@ -43,22 +43,22 @@ public sealed class RegistryTableManagerTests
     [Fact]
     public void Full_disk_leaves_the_table_and_the_next_ID_unchanged()
     {
-        var manager = CreateManager(_disk);
+        var manager = CreateManager(_memoryDisk);
         Assert.Equal(24, manager.RegisterNode(NodeAddress)!.Id);
-        _disk.CapacityBytes = 0;
+        _memoryDisk.CapacityBytes = 0;
         Assert.Throws<DiskFullException>(() => manager.RegisterNode(NodeAddress));
         Assert.Throws<DiskFullException>(() => manager.RemoveNode(24));
         Assert.Equal([24], manager.Table.Nodes.Select(node => node.Id));
-        _disk.CapacityBytes = long.MaxValue;
+        _memoryDisk.CapacityBytes = long.MaxValue;
         Assert.Equal(26, manager.RegisterNode(NodeAddress)!.Id);
         Assert.True(manager.RemoveNode(24));
-        Assert.Equal([26], new RegistryTableFile(_disk).Load()!.Nodes.Select(node => node.Id));
+        Assert.Equal([26], new RegistryTableFile(_memoryDisk).Load()!.Nodes.Select(node => node.Id));
     }
 
     [Fact]
     public void Remove_ignores_a_node_whose_ID_was_reassigned()
     {
-        var manager = CreateManager(_disk, bits: 1);
+        var manager = CreateManager(_memoryDisk, bits: 1);
         var first = manager.RegisterNode(NodeAddress)!;
         Assert.True(manager.RemoveNode(first));
         Assert.False(manager.RemoveNode(first));

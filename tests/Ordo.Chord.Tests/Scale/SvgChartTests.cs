@@ -13,11 +13,11 @@ public sealed class SvgChartTests
     [Fact]
     public void Chart_has_accessible_labels_and_supports_dark_mode()
     {
-        var root = Render(
+        var root = RenderToSvgElement(
             CreateChart(
-                new ChartLine(
+                new ChartSeries(
                     "a < b & \"c\"",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [new ChartPoint(0, 1, 0, 2), new ChartPoint(4, 3)]
                 )
             )
@@ -41,11 +41,11 @@ public sealed class SvgChartTests
     {
         ChartPoint[] points = [new(0, 0), new(1, 1), new(2, 4)];
 
-        Assert.Equal(points.Length + 1, CountMarkers(ChartLineKind.Measured));
-        Assert.Equal(0, CountMarkers(ChartLineKind.Reference));
+        Assert.Equal(points.Length + 1, CountMarkers(ChartSeriesKind.Measured));
+        Assert.Equal(0, CountMarkers(ChartSeriesKind.Reference));
 
-        int CountMarkers(ChartLineKind kind) =>
-            Render(CreateChart(new ChartLine("line", kind, points)))
+        int CountMarkers(ChartSeriesKind kind) =>
+            RenderToSvgElement(CreateChart(new ChartSeries("line", kind, points)))
                 .Descendants(SvgNamespace + "path")
                 .Count(static path => path.Attribute("class")!.Value.StartsWith("mark", StringComparison.Ordinal));
     }
@@ -53,9 +53,9 @@ public sealed class SvgChartTests
     [Fact]
     public void Rejects_a_chart_with_too_many_lines()
     {
-        var line = new ChartLine("line", ChartLineKind.Measured, [new ChartPoint(0, 0)]);
+        var line = new ChartSeries("line", ChartSeriesKind.Measured, [new ChartPoint(0, 0)]);
 
-        Assert.Throws<ArgumentOutOfRangeException>(() => Render(CreateChart(line, line, line, line, line)));
+        Assert.Throws<ArgumentOutOfRangeException>(() => RenderToSvgElement(CreateChart(line, line, line, line, line)));
     }
 
     [Theory]
@@ -79,8 +79,8 @@ public sealed class SvgChartTests
         Assert.Equal(axis.Max, axis.Ticks[^1].Value, 9);
     }
 
-    private static Chart CreateChart(params ChartLine[] lines) =>
+    private static Chart CreateChart(params ChartSeries[] lines) =>
         new("What & how", "In a sentence.", ChartAxis.FromZero("x", 4), ChartAxis.FromZero("y", 4), lines);
 
-    private static XElement Render(Chart chart) => XDocument.Parse(SvgChartRenderer.Render(chart)).Root!;
+    private static XElement RenderToSvgElement(Chart chart) => XDocument.Parse(SvgChartRenderer.Render(chart)).Root!;
 }

@@ -65,8 +65,8 @@ public sealed class ChurnTests
     {
         var (first, second) = (ChurnRun.Run(5, ChurnMode.Reliable), ChurnRun.Run(5, ChurnMode.Reliable));
         Assert.Equal(
-            (first.EventCount, first.MessageCount, first.OperationCount),
-            (second.EventCount, second.MessageCount, second.OperationCount)
+            (first.ExecutedEventCount, first.MessageCount, first.OperationCount),
+            (second.ExecutedEventCount, second.MessageCount, second.OperationCount)
         );
     }
 
@@ -75,7 +75,7 @@ public sealed class ChurnTests
     {
         var totals = new ChurnTotals();
         totals.Add(ChurnRun.Run(4, ChurnMode.Reliable));
-        Assert.Contains("partition", totals.GetMissingFaultKinds());
-        Assert.Contains("message lost", totals.GetMissingFaultKinds());
+        Assert.Contains("partition", totals.GetNeverInjectedFaultKinds());
+        Assert.Contains("message lost", totals.GetNeverInjectedFaultKinds());
     }
 }

@@ -11,10 +11,10 @@ internal sealed class FakeRingInspector : IRingInspector
 {
     private readonly Lock _lock = new();
     private readonly IdSpace _idSpace;
-    private readonly Dictionary<RingId, (string Address, long Keys, string State)> _nodes = [];
+    private readonly Dictionary<RingId, (string Address, long Keys, string State)> _nodeInfoById = [];
     private readonly Dictionary<string, string> _textsByKey = [];
-    private readonly RingId _selfId;
-    private List<RingId> _sortedIds;
+    private readonly RingId _localNodeId;
+    private List<RingId> _sortedNodeIds;
 
     /// <summary>
     /// A ring of numbered places with nodes at some of them; the first one is the node whose page it is.
@@ -28,48 +28,52 @@ internal sealed class FakeRingInspector : IRingInspector
     private FakeRingInspector(IdSpace space, IReadOnlyList<RingId> nodes)
     {
         _idSpace = space;
-        _selfId = nodes[0];
+        _localNodeId = nodes[0];
         for (var index = 0; index < nodes.Count; index++)
         {
-            _nodes[nodes[index]] = ($"127.0.0.1:{20000 + index}", 0, NodeSummary.LiveState);
+            _nodeInfoById[nodes[index]] = ($"127.0.0.1:{20000 + index}", 0, NodeSummary.LiveState);
         }
 
-        _sortedIds = [.. nodes.Order()];
+        _sortedNodeIds = [.. nodes.Order()];
     }
 
     /// <summary>How often somebody looked at the ring.</summary>
     public int GetRingCallCount { get; private set; }
 
     /// <summary>What the next pictures say is wrong.</summary>
-    public string? RingInfoError { get; set; }
+    public string? ReportedRingErrorMessage { get; set; }
 
     /// <summary>What looking at the ring fails with.</summary>
-    public Exception? ExceptionToThrow { get; set; }
+    public Exception? GetRingExceptionToThrow { get; set; }
 
     /// <summary>A ring of the paper, of that many nodes at the places of their addresses.</summary>
     public static FakeRingInspector CreateSha1Ring(int count) =>
         new(
-            IdSpace.Sha1,
-            [.. Enumerable.Range(0, count).Select(index => IdSpace.Sha1.HashNodeAddress($"10.0.0.1:{index}", 0))]
+            IdSpace.FullWidthSha1,
+            [
+                .. Enumerable
+                    .Range(0, count)
+                    .Select(index => IdSpace.FullWidthSha1.HashNodeAddress($"10.0.0.1:{index}", 0)),
+            ]
         );
 
-    public string FormatId(int number) => _idSpace.NumberToId(number).ToString();
+    public string FormatNodeIdAsHex(int number) => _idSpace.NumberToId(number).ToString();
 
     public void AddNode(int number, string address, long keys = 0) =>
         SetNode(_idSpace.NumberToId(number), (address, keys, NodeSummary.LiveState));
 
-    public void MarkUnresponsive(int number) =>
+    public void MarkNodeUnresponsive(int number) =>
         SetNode(
             _idSpace.NumberToId(number),
-            (_nodes[_idSpace.NumberToId(number)].Address, 0, NodeSummary.UnresponsiveState)
+            (_nodeInfoById[_idSpace.NumberToId(number)].Address, 0, NodeSummary.UnresponsiveState)
         );
 
     public void RemoveNode(int number)
     {
         lock (_lock)
         {
-            _nodes.Remove(_idSpace.NumberToId(number));
-            _sortedIds = [.. _nodes.Keys.Order()];
+            _nodeInfoById.Remove(_idSpace.NumberToId(number));
+            _sortedNodeIds = [.. _nodeInfoById.Keys.Order()];
         }
     }
 
@@ -80,8 +84,8 @@ internal sealed class FakeRingInspector : IRingInspector
         {
             _textsByKey[key] = text;
             var owner = FindSuccessor(_idSpace.HashKey(key));
-            var (address, keys, state) = _nodes[owner];
-            _nodes[owner] = (address, keys + 1, state);
+            var (address, keys, state) = _nodeInfoById[owner];
+            _nodeInfoById[owner] = (address, keys + 1, state);
         }
     }
 
@@ -89,29 +93,29 @@ internal sealed class FakeRingInspector : IRingInspector
     {
         lock (_lock)
         {
-            if (ExceptionToThrow is not null)
+            if (GetRingExceptionToThrow is not null)
             {
-                return Task.FromException<RingInfo>(ExceptionToThrow);
+                return Task.FromException<RingInfo>(GetRingExceptionToThrow);
             }
 
             GetRingCallCount++;
-            var nodes = _sortedIds.Select(id => new NodeSummary(
+            var nodes = _sortedNodeIds.Select(id => new NodeSummary(
                 id.ToString(),
                 _idSpace.FormatId(id),
                 id.RingFraction,
-                _nodes[id].Address,
-                _nodes[id].Keys,
+                _nodeInfoById[id].Address,
+                _nodeInfoById[id].Keys,
                 CountReplicatedKeys(id),
-                _nodes[id].State
+                _nodeInfoById[id].State
             ));
             return Task.FromResult(
                 new RingInfo(
-                    _selfId.ToString(),
+                    _localNodeId.ToString(),
                     _idSpace.Bits,
                     _idSpace.HashAlgorithm == KeyHashAlgorithm.Adler32 ? "registry" : "ring",
                     3,
                     [.. nodes],
-                    RingInfoError
+                    ReportedRingErrorMessage
                 )
             );
         }
@@ -121,14 +125,14 @@ internal sealed class FakeRingInspector : IRingInspector
     {
         lock (_lock)
         {
-            if (!RingId.TryParse(id, out var node) || !_nodes.TryGetValue(node, out var nodeState))
+            if (!RingId.TryParse(id, out var node) || !_nodeInfoById.TryGetValue(node, out var nodeState))
             {
                 return Task.FromResult<NodeDetails?>(null);
             }
 
             var predecessor = GetNodeAtOffset(node, -1);
             var successors = Enumerable
-                .Range(1, Math.Min(3, _nodes.Count))
+                .Range(1, Math.Min(3, _nodeInfoById.Count))
                 .Select(steps => GetNodeAtOffset(node, steps).ToString())
                 .Distinct(StringComparer.Ordinal);
             return Task.FromResult<NodeDetails?>(
@@ -154,14 +158,14 @@ internal sealed class FakeRingInspector : IRingInspector
         {
             var keyId = _idSpace.HashKey(key);
             var owner = FindSuccessor(keyId);
-            var path = new List<RingId> { _selfId };
+            var path = new List<RingId> { _localNodeId };
             while (path[^1] != owner)
             {
                 var current = path[^1];
                 var precedingFingers = Enumerable
                     .Range(0, _idSpace.Bits)
                     .Select(index => FindSuccessor(_idSpace.GetFingerStart(current, index)))
-                    .Where(node => node.IsBetween(current, keyId));
+                    .Where(node => node.IsStrictlyBetween(current, keyId));
                 path.Add(
                     precedingFingers.Any()
                         ? precedingFingers.MaxBy(node => node - current)
@@ -189,14 +193,14 @@ internal sealed class FakeRingInspector : IRingInspector
     {
         lock (_lock)
         {
-            _nodes[id] = node;
-            _sortedIds = [.. _nodes.Keys.Order()];
+            _nodeInfoById[id] = node;
+            _sortedNodeIds = [.. _nodeInfoById.Keys.Order()];
         }
     }
 
-    private List<FingerInfo> ComputeFingers(RingId node)
+    private List<FingerGroupInfo> ComputeFingers(RingId node)
     {
-        var fingers = new List<FingerInfo>();
+        var fingers = new List<FingerGroupInfo>();
         for (var index = 0; index < _idSpace.Bits; index++)
         {
             var start = _idSpace.GetFingerStart(node, index);
@@ -207,7 +211,7 @@ internal sealed class FakeRingInspector : IRingInspector
             }
             else
             {
-                fingers.Add(new FingerInfo(index + 1, index + 1, start.RingFraction, target));
+                fingers.Add(new FingerGroupInfo(index + 1, index + 1, start.RingFraction, target));
             }
         }
 
@@ -216,14 +220,16 @@ internal sealed class FakeRingInspector : IRingInspector
 
     private RingId FindSuccessor(RingId id)
     {
-        var index = _sortedIds.BinarySearch(id);
-        return _sortedIds[(index < 0 ? ~index : index) % _sortedIds.Count];
+        var index = _sortedNodeIds.BinarySearch(id);
+        return _sortedNodeIds[(index < 0 ? ~index : index) % _sortedNodeIds.Count];
     }
 
     // A node so many steps clockwise.
     private RingId GetNodeAtOffset(RingId node, int steps) =>
-        _sortedIds[(_sortedIds.BinarySearch(node) + steps + (3 * _sortedIds.Count)) % _sortedIds.Count];
+        _sortedNodeIds[(_sortedNodeIds.BinarySearch(node) + steps + (3 * _sortedNodeIds.Count)) % _sortedNodeIds.Count];
 
     private long CountReplicatedKeys(RingId node) =>
-        Enumerable.Range(1, Math.Min(2, _nodes.Count - 1)).Sum(steps => _nodes[GetNodeAtOffset(node, -steps)].Keys);
+        Enumerable
+            .Range(1, Math.Min(2, _nodeInfoById.Count - 1))
+            .Sum(steps => _nodeInfoById[GetNodeAtOffset(node, -steps)].Keys);
 }

@@ -23,9 +23,9 @@ internal sealed class RingPageHarness : IAsyncDisposable
     public IPage Page { get; }
 
     /// <summary>The nodes of the picture.</summary>
-    public ILocator NodeCircles => Locate("#ring circle.node");
+    public ILocator NodeCirclesLocator => LocateBySelector("#ring circle.node");
 
-    public static async Task<RingPageHarness> OpenAsync(
+    public static async Task<RingPageHarness> StartHostAndOpenPageAsync(
         ChromiumFixture chromium,
         FakeRingInspector ring,
         BrowserNewContextOptions? options = null
@@ -33,28 +33,30 @@ internal sealed class RingPageHarness : IAsyncDisposable
     {
         var page = await chromium.NewPageAsync(options);
         var harness = new RingPageHarness(await WebHostHarness.StartAsync(ring), ring, page);
-        await page.GotoAsync(harness._webHost.Address.AbsoluteUri);
+        await page.GotoAsync(harness._webHost.BaseUrl.AbsoluteUri);
         return harness;
     }
 
     /// <summary>What stands at a CSS selector.</summary>
-    public ILocator Locate(string selector) => Page.Locator(selector);
+    public ILocator LocateBySelector(string selector) => Page.Locator(selector);
 
     /// <summary>A node of the picture.</summary>
-    public ILocator LocateNode(int number) => Locate($"#ring circle[data-node='{_ringInspector.FormatId(number)}']");
+    public ILocator LocateNodeCircle(int number) =>
+        LocateBySelector($"#ring circle[data-node='{_ringInspector.FormatNodeIdAsHex(number)}']");
 
     /// <summary>What is written beside a node of the picture.</summary>
-    public ILocator LocateNodeLabel(int number) => Locate($"#ring text[data-node='{_ringInspector.FormatId(number)}']");
+    public ILocator LocateNodeLabel(int number) =>
+        LocateBySelector($"#ring text[data-node='{_ringInspector.FormatNodeIdAsHex(number)}']");
 
     /// <summary>A node of the list.</summary>
     public ILocator LocateNodeButton(int number) =>
-        Locate($"#nodes button[data-node='{_ringInspector.FormatId(number)}']");
+        LocateBySelector($"#nodes button[data-node='{_ringInspector.FormatNodeIdAsHex(number)}']");
 
     /// <summary>Types a key and asks for its way.</summary>
-    public async Task LookupAsync(string key)
+    public async Task SubmitKeyLookupAsync(string key)
     {
-        await Locate("#key").FillAsync(key);
-        await Locate("#search button[type=submit]").ClickAsync();
+        await LocateBySelector("#key").FillAsync(key);
+        await LocateBySelector("#search button[type=submit]").ClickAsync();
     }
 
     /// <summary>
@@ -67,7 +69,7 @@ internal sealed class RingPageHarness : IAsyncDisposable
     }
 
     /// <summary>Starts it again at the same port.</summary>
-    public async Task StartWebHostAsync() =>
+    public async Task RestartWebHostAsync() =>
         _webHost = await WebHostHarness.StartAsync(_ringInspector, fixedPort: _webHost.Port);
 
     public async ValueTask DisposeAsync()

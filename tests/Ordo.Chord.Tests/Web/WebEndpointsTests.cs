@@ -16,18 +16,18 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
 
     private readonly FakeRingInspector _ringInspector = new(5, 24, 26, 2, 16, 31, 25);
     private readonly ManualTimeProvider _timeProvider = new();
-    private readonly HttpClient _client = new();
+    private readonly HttpClient _httpClient = new();
     private WebHostHarness _webHost = null!;
 
     public async ValueTask InitializeAsync()
     {
         _webHost = await WebHostHarness.StartAsync(_ringInspector, _timeProvider);
-        _client.BaseAddress = _webHost.Address;
+        _httpClient.BaseAddress = _webHost.BaseUrl;
     }
 
     public async ValueTask DisposeAsync()
     {
-        _client.Dispose();
+        _httpClient.Dispose();
         await _webHost.DisposeAsync();
     }
 
@@ -38,7 +38,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
         var visited = new HashSet<string>(StringComparer.Ordinal) { "/" };
         while (pending.TryDequeue(out var path))
         {
-            using var response = await _client.GetAsync(
+            using var response = await _httpClient.GetAsync(
                 new Uri(path, UriKind.Relative),
                 TestContext.Current.CancellationToken
             );
@@ -66,7 +66,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
         }
 
         var files = Directory
-            .GetFiles(GetPagesDirectory())
+            .GetFiles(GetWebAssetsDirectory())
             .Select(Path.GetFileName)
             .Where(file => file != "ring.html")
             .Select(file => $"/{file}");
@@ -82,7 +82,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
         using var first = await GetAsync("/main.js");
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri("/main.js", UriKind.Relative));
         request.Headers.IfNoneMatch.Add(first.Headers.ETag!);
-        using var second = await _client.SendAsync(request, TestContext.Current.CancellationToken);
+        using var second = await _httpClient.SendAsync(request, TestContext.Current.CancellationToken);
         Assert.Equal(HttpStatusCode.NotModified, second.StatusCode);
     }
 
@@ -91,9 +91,9 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     {
         _ringInspector.SaveKey("\"<b>🦊", "a text");
         Assert.Equal(6, (await GetJsonAsync("/api/ring")).GetProperty("nodes").GetArrayLength());
-        var node = await GetJsonAsync($"/api/node/{_ringInspector.FormatId(24).ToUpperInvariant()}");
+        var node = await GetJsonAsync($"/api/node/{_ringInspector.FormatNodeIdAsHex(24).ToUpperInvariant()}");
         Assert.Equal(
-            ("24", _ringInspector.FormatId(16), 0.5),
+            ("24", _ringInspector.FormatNodeIdAsHex(16), 0.5),
             (
                 node.GetProperty("label").GetString(),
                 node.GetProperty("predecessor").GetString(),
@@ -159,7 +159,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
         Assert.Equal(7, (await GetJsonAsync("/api/ring")).GetProperty("nodes").GetArrayLength());
     }
 
-    private static string GetPagesDirectory() => Path.Combine(Repository.Root, "systems/Ordo.Chord/Web/Pages");
+    private static string GetWebAssetsDirectory() => Path.Combine(Repository.Root, "systems/Ordo.Chord/Web/Pages");
 
     private async Task<JsonElement> GetJsonAsync(string path)
     {
@@ -172,7 +172,7 @@ public sealed partial class WebEndpointsTests : IAsyncLifetime
     }
 
     private Task<HttpResponseMessage> GetAsync(string path) =>
-        _client.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
+        _httpClient.GetAsync(new Uri(path, UriKind.Relative), TestContext.Current.CancellationToken);
 
     private static async Task<JsonElement> ReadJsonAsync(HttpResponseMessage response)
     {

@@ -16,7 +16,7 @@ internal sealed class WebHostHarness : IAsyncDisposable
     public int Port { get; }
 
     /// <summary>Where it listens, with a slash at the end.</summary>
-    public Uri Address => new($"http://127.0.0.1:{Port}/");
+    public Uri BaseUrl => new($"http://127.0.0.1:{Port}/");
 
     /// <param name="inspector">What it shows.</param>
     /// <param name="time">The clock between two looks; the system's when null.</param>
@@ -27,17 +27,17 @@ internal sealed class WebHostHarness : IAsyncDisposable
         int? fixedPort = null
     )
     {
-        var port = fixedPort ?? FreePorts.AllocateTcp();
+        var port = fixedPort ?? TestPortAllocator.AllocateTcp();
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder
             .WebHost.UseKestrelCore()
             .UseUrls($"http://127.0.0.1:{port}")
-            .ConfigureKestrel(kestrel => WebEndpoints.ConfigureLimits(kestrel.Limits));
+            .ConfigureKestrel(kestrel => WebEndpoints.RaiseRequestLineLimit(kestrel.Limits));
         builder.Services.AddRoutingCore();
         builder.Logging.ClearProviders();
         var app = builder.Build();
         app.UseRouting();
-        app.MapRingPages(inspector, time ?? TimeProvider.System);
+        app.MapRingPageAndApi(inspector, time ?? TimeProvider.System);
         await app.StartAsync();
         return new WebHostHarness(app, port);
     }

@@ -9,7 +9,7 @@ public sealed class FileCommandTests
     public void Rejects_a_command_that_is_not_UTF8()
     {
         var request = Convert.ToBase64String([.. "create caf"u8, 0xE9]);
-        Assert.False(FileCommand.TryParse(Base64Message.Decode(request)![0], out _));
+        Assert.False(FileCommand.TryParse(Base64StringListCodec.Decode(request)![0], out _));
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class FilesSimulationTests
     public void Detects_empty_servers_that_vote() =>
         AssertBugDetected(
             FilesScenario.TotalOrderInvariant,
-            WithRewrittenMessages(message =>
+            CreateMessageRewritingFactory(message =>
                 message is FollowerInfo { AcceptedEpoch: 0 } info ? [info with { AcceptedEpoch = 1 }] : [message]
             )
         );
@@ -37,21 +37,21 @@ public sealed class FilesSimulationTests
     public void Detects_a_success_response_without_a_commit() =>
         AssertBugDetected(
             FilesScenario.DurabilityInvariant,
-            WithReplacedResponseText("OUTCOME UNKNOWN", replacement: "WROTE")
+            CreateResponseReplacingFactory("OUTCOME UNKNOWN", replacement: "WROTE")
         );
 
     [Fact]
     public void Detects_a_no_quorum_response_for_a_command_that_commits() =>
         AssertBugDetected(
             FilesScenario.RejectedNeverCommitsInvariant,
-            WithReplacedResponseText("OUTCOME UNKNOWN", replacement: "NO QUORUM")
+            CreateResponseReplacingFactory("OUTCOME UNKNOWN", replacement: "NO QUORUM")
         );
 
     [Fact]
     public void Detects_a_request_that_is_applied_twice() =>
         AssertBugDetected(
             FilesScenario.NoDuplicatesInvariant,
-            WithRewrittenMessages(message => message is TransactionRequest ? [message, message] : [message])
+            CreateMessageRewritingFactory(message => message is TransactionRequest ? [message, message] : [message])
         );
 
     [Fact]
@@ -64,14 +64,14 @@ public sealed class FilesSimulationTests
     public void Detects_a_winner_that_never_sends_the_coordinator_message() =>
         AssertBugDetected(
             FilesScenario.ProgressInvariant,
-            WithRewrittenMessages(message => message is CoordinatorMessage ? [] : [message])
+            CreateMessageRewritingFactory(message => message is CoordinatorMessage ? [] : [message])
         );
 
     [Fact]
     public void Detects_a_bootstrap_over_an_existing_history() =>
         AssertBugDetected(
             FilesBootstrapScenario.NoBootstrapOverHistoryInvariant,
-            WithRewrittenMessages(message => message is ElectionMessage { ClusterId: not 0 } ? [] : [message]),
+            CreateMessageRewritingFactory(message => message is ElectionMessage { ClusterId: not 0 } ? [] : [message]),
             FilesBootstrapScenario.Run
         );
 
@@ -83,18 +83,18 @@ public sealed class FilesSimulationTests
             FilesBootstrapScenario.Run
         );
 
-    private static FilesScenario.NodeFactory WithReplacedResponseText(string text, string replacement) =>
-        WithRewrittenMessages(message =>
+    private static FilesScenario.NodeFactory CreateResponseReplacingFactory(string text, string replacement) =>
+        CreateMessageRewritingFactory(message =>
             message is ClientResponse response
                 ? [new ClientResponse(response.Text.Replace(text, replacement, StringComparison.Ordinal))]
                 : [message]
         );
 
-    private static FilesScenario.NodeFactory WithRewrittenMessages(Func<Message, Message[]> rewrite) =>
+    private static FilesScenario.NodeFactory CreateMessageRewritingFactory(Func<Message, Message[]> rewrite) =>
         (options, records) =>
             new BuggyNode<Message>(new FilesNode(options, records))
             {
-                RewriteMessage = (message, _) => rewrite(message),
+                MessageRewriter = (message, _) => rewrite(message),
             };
 
     private static void AssertBugDetected(string invariant, FilesScenario.NodeFactory createNode) =>
@@ -114,7 +114,7 @@ public sealed class FilesSimulationTests
             }
             catch (InvariantViolationException violation)
             {
-                if (violation.Invariant == invariant)
+                if (violation.InvariantName == invariant)
                 {
                     return;
                 }

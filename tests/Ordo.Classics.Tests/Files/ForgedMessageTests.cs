@@ -7,15 +7,15 @@ namespace Ordo.Classics.Tests.Files;
 public sealed class ForgedMessageTests
 {
     /// <summary>The largest count and the largest epoch that the wire protocol accepts.</summary>
-    private const long MaxCount = int.MaxValue;
-    private const long MaxEpoch = long.MaxValue / 2;
+    private const long MaxCountOnWire = int.MaxValue;
+    private const long MaxEpochOnWire = long.MaxValue / 2;
 
     [Fact]
     public void Follower_without_the_leader_token_cannot_complete_a_quorum()
     {
-        var cluster = new ScriptedCluster();
-        cluster.StartServers(0, 1, 2);
-        cluster.ExecuteCommand(0, "create a");
+        var cluster = new SimulatedFilesCluster();
+        cluster.StartServersAndSettle(0, 1, 2);
+        cluster.ExecuteClientCommand(0, "create a");
         cluster.KillServer(1);
         cluster.KillServer(2);
         cluster.RunForSeconds(seconds: 2);
@@ -28,11 +28,11 @@ public sealed class ForgedMessageTests
         );
         cluster.DeliverMessage(1, 0, new EpochAck());
         cluster.KillServer(0);
-        cluster.StartServers(1, 2);
-        cluster.ExecuteCommand(1, "create b");
-        cluster.StartServers(0);
+        cluster.StartServersAndSettle(1, 2);
+        cluster.ExecuteClientCommand(1, "create b");
+        cluster.StartServersAndSettle(0);
 
-        Assert.Contains("ALREADY EXISTS", cluster.ExecuteCommand(0, "create b"));
+        Assert.Contains("ALREADY EXISTS", cluster.ExecuteClientCommand(0, "create b"));
     }
 
     [Theory]
@@ -40,9 +40,9 @@ public sealed class ForgedMessageTests
     [InlineData(10)]
     public void Epochs_raised_in_several_steps_do_not_exclude_a_server(int stepCount)
     {
-        var cluster = new ScriptedCluster();
-        cluster.StartServers(0, 1, 2);
-        cluster.ExecuteCommand(0, "create a");
+        var cluster = new SimulatedFilesCluster();
+        cluster.StartServersAndSettle(0, 1, 2);
+        cluster.ExecuteClientCommand(0, "create a");
         cluster.KillServer(1);
         cluster.KillServer(2);
         cluster.RunForSeconds(seconds: 2);
@@ -52,47 +52,54 @@ public sealed class ForgedMessageTests
             cluster.DeliverMessage(
                 1,
                 0,
-                new FollowerInfo(new ElectionRank(1, default), SessionId: 7, epoch, 0, 0, cluster.GetLeaderToken(0))
+                new FollowerInfo(
+                    new ElectionRank(1, default),
+                    SessionId: 7,
+                    epoch,
+                    0,
+                    0,
+                    cluster.GetLastAnnouncedLeaderToken(0)
+                )
             );
             cluster.RunForSeconds(seconds: 2);
             Assert.Contains((0, 1, new NewEpoch(epoch + 1)), cluster.SentMessages);
         }
 
         cluster.KillServer(0);
-        cluster.StartServers(1, 2);
-        cluster.ExecuteCommand(1, "create b");
-        cluster.StartServers(0);
+        cluster.StartServersAndSettle(1, 2);
+        cluster.ExecuteClientCommand(1, "create b");
+        cluster.StartServersAndSettle(0);
         cluster.RunForSeconds(seconds: 3 * stepCount);
-        Assert.Contains("ALREADY EXISTS", cluster.ExecuteCommand(0, "create b"));
+        Assert.Contains("ALREADY EXISTS", cluster.ExecuteClientCommand(0, "create b"));
 
         // An empty server can still join, although the epoch is now far ahead of its own.
         cluster.KillServer(1, losesDisk: true);
-        cluster.StartServers(1);
+        cluster.StartServersAndSettle(1);
         cluster.RunForSeconds(seconds: 2 * stepCount);
-        Assert.Contains("ALREADY EXISTS", cluster.ExecuteCommand(1, "create b"));
+        Assert.Contains("ALREADY EXISTS", cluster.ExecuteClientCommand(1, "create b"));
     }
 
     [Fact]
     public void Follower_rejects_a_replay_that_replaces_committed_transactions()
     {
-        var cluster = new ScriptedCluster();
-        cluster.StartServers(0, 1, 2);
-        cluster.ExecuteCommand(0, "create a");
+        var cluster = new SimulatedFilesCluster();
+        cluster.StartServersAndSettle(0, 1, 2);
+        cluster.ExecuteClientCommand(0, "create a");
         cluster.KillServer(0);
 
-        cluster.RewriteMessage = message =>
+        cluster.MessageRewriter = message =>
             message switch
             {
-                HistoryReplay => new HistoryReplay(PrefixLength: 0),
+                HistoryReplay => new HistoryReplay(KeptPrefixLength: 0),
                 NewLeader proposal => proposal with { CommittedCount = 0 },
                 _ => message,
             };
-        cluster.StartServers(0);
+        cluster.StartServersAndSettle(0);
 
         Assert.Contains(cluster.PrintedLines, printed =>
             printed.Line.Contains("unexpected HistoryReplay", StringComparison.Ordinal)
         );
-        Assert.Contains("READING", cluster.ExecuteCommand(0, "read a"));
+        Assert.Contains("READING", cluster.ExecuteClientCommand(0, "read a"));
     }
 
     /// <summary>Replaces one element in all messages of a kind for a while, and then expects a full recovery.</summary>
@@ -102,41 +109,41 @@ public sealed class ForgedMessageTests
     /// in <c>new_leader</c> and the request ID of a transaction that the follower logs.
     /// </remarks>
     [Theory]
-    [InlineData("election", MaxEpoch, 2, 3, 4)]
-    [InlineData("higher_id", MaxEpoch, 2, 3, 4)]
-    [InlineData("lower_id", MaxEpoch, 2, 3, 4)]
-    [InlineData("coordinator", MaxEpoch, 2, 3, 4, 5, 6)]
-    [InlineData("follower_info", MaxEpoch, 2, 3, 4, 5, 7, 8)]
-    [InlineData("follower_info", MaxCount, 5, 6)]
-    [InlineData("leader_info", MaxEpoch, 1)]
-    [InlineData("new_epoch", MaxEpoch, 1)]
-    [InlineData("new_epoch", MaxCount, 1)]
-    [InlineData("history_replay", MaxCount, 1)]
-    [InlineData("new_leader", MaxEpoch, 1)]
-    [InlineData("new_leader", MaxCount, 2)]
-    [InlineData("new_leader_commit", MaxEpoch, 1)]
-    [InlineData("transaction_request", MaxCount, 4, 5)]
-    [InlineData("transaction_proposal", MaxEpoch, 2, 3)]
-    [InlineData("transaction_proposal", MaxCount, 4)]
-    [InlineData("transaction_acknowledge", MaxCount, 2, 3, 4, 5)]
-    [InlineData("transaction_commit", MaxEpoch, 2, 3)]
-    [InlineData("transaction_commit", MaxCount, 4)]
-    [InlineData("heartbeat", MaxEpoch, 1)]
-    [InlineData("heartbeat_acknowledge", MaxEpoch, 1)]
+    [InlineData("election", MaxEpochOnWire, 2, 3, 4)]
+    [InlineData("higher_id", MaxEpochOnWire, 2, 3, 4)]
+    [InlineData("lower_id", MaxEpochOnWire, 2, 3, 4)]
+    [InlineData("coordinator", MaxEpochOnWire, 2, 3, 4, 5, 6)]
+    [InlineData("follower_info", MaxEpochOnWire, 2, 3, 4, 5, 7, 8)]
+    [InlineData("follower_info", MaxCountOnWire, 5, 6)]
+    [InlineData("leader_info", MaxEpochOnWire, 1)]
+    [InlineData("new_epoch", MaxEpochOnWire, 1)]
+    [InlineData("new_epoch", MaxCountOnWire, 1)]
+    [InlineData("history_replay", MaxCountOnWire, 1)]
+    [InlineData("new_leader", MaxEpochOnWire, 1)]
+    [InlineData("new_leader", MaxCountOnWire, 2)]
+    [InlineData("new_leader_commit", MaxEpochOnWire, 1)]
+    [InlineData("transaction_request", MaxCountOnWire, 4, 5)]
+    [InlineData("transaction_proposal", MaxEpochOnWire, 2, 3)]
+    [InlineData("transaction_proposal", MaxCountOnWire, 4)]
+    [InlineData("transaction_acknowledge", MaxCountOnWire, 2, 3, 4, 5)]
+    [InlineData("transaction_commit", MaxEpochOnWire, 2, 3)]
+    [InlineData("transaction_commit", MaxCountOnWire, 4)]
+    [InlineData("heartbeat", MaxEpochOnWire, 1)]
+    [InlineData("heartbeat_acknowledge", MaxEpochOnWire, 1)]
     public void Extreme_number_in_any_message_has_no_lasting_effect(string kind, long value, params int[] elements)
     {
         foreach (var element in elements)
         {
-            var cluster = new ScriptedCluster();
-            cluster.StartServers(0, 1, 2);
-            cluster.ExecuteCommand(0, "create a");
+            var cluster = new SimulatedFilesCluster();
+            cluster.StartServersAndSettle(0, 1, 2);
+            cluster.ExecuteClientCommand(0, "create a");
             cluster.KillServer(0);
-            cluster.ExecuteCommand(1, "append a x");
+            cluster.ExecuteClientCommand(1, "append a x");
 
             var forgedCount = 0;
-            cluster.RewriteMessage = message =>
+            cluster.MessageRewriter = message =>
             {
-                var fields = Base64Message.Decode(PeerProtocol.Format(message))!;
+                var fields = Base64StringListCodec.Decode(FilesPeerMessageCodec.Format(message))!;
                 if (fields[0] != kind)
                 {
                     return message;
@@ -144,22 +151,22 @@ public sealed class ForgedMessageTests
 
                 forgedCount++;
                 fields[element] = $"{value}";
-                return PeerProtocol.Parse(Base64Message.Encode(fields));
+                return FilesPeerMessageCodec.Parse(Base64StringListCodec.Encode(fields));
             };
-            cluster.StartServers(0);
-            cluster.ExecuteCommand(0, "create b");
+            cluster.StartServersAndSettle(0);
+            cluster.ExecuteClientCommand(0, "create b");
             cluster.KillServer(2);
-            cluster.ExecuteCommand(0, "create c");
-            cluster.StartServers(2);
+            cluster.ExecuteClientCommand(0, "create c");
+            cluster.StartServersAndSettle(2);
             Assert.NotEqual(0, forgedCount);
 
-            cluster.RewriteMessage = message => message;
+            cluster.MessageRewriter = message => message;
             cluster.RunForSeconds(seconds: 10);
             for (var server = 0; server < 3; server++)
             {
-                var response = cluster.ExecuteCommand(server, "create a");
+                var response = cluster.ExecuteClientCommand(server, "create a");
                 Assert.True(response.Contains("ALREADY EXISTS"), $"Element {element}, server {server}: {response}");
-                Assert.Equal("SERVER: READING FILE 'a':\nx\n", cluster.ExecuteCommand(server, "read a"));
+                Assert.Equal("SERVER: READING FILE 'a':\nx\n", cluster.ExecuteClientCommand(server, "read a"));
             }
         }
     }

@@ -25,8 +25,8 @@ public sealed class ZabTransportTests
             loop,
             stop.Token
         );
-        var (real, realResponses) = await ConnectAsync(LeaderToken);
-        var (forged, _) = await ConnectAsync(LeaderToken + 1);
+        var (real, realResponses) = await ConnectAndSendFollowerInfoAsync(LeaderToken);
+        var (forged, _) = await ConnectAndSendFollowerInfoAsync(LeaderToken + 1);
 
         var servingReal = transport.ServeConnectionAsync(real);
         await transport.ServeConnectionAsync(forged);
@@ -39,15 +39,20 @@ public sealed class ZabTransportTests
     }
 
     /// <summary>Returns a connection on which server 1 has sent <c>follower_info</c>, and what it receives.</summary>
-    private static async Task<(ConnectionContext Connection, PipeReader Responses)> ConnectAsync(long token)
+    private static async Task<(ConnectionContext Connection, PipeReader Responses)> ConnectAndSendFollowerInfoAsync(
+        long token
+    )
     {
         var (requests, responses) = (new Pipe(), new Pipe());
         var info = new FollowerInfo(new ElectionRank(1, default), SessionId: 7, AcceptedEpoch: 0, 0, 0, token);
-        await requests.Writer.WriteAsync(Encoding.ASCII.GetBytes(PeerProtocol.Format(info)));
+        await requests.Writer.WriteAsync(Encoding.ASCII.GetBytes(FilesPeerMessageCodec.Format(info)));
 
         var connection = new DefaultConnectionContext { Transport = new DuplexPipe(requests.Reader, responses.Writer) };
-        var connections = new ConnectionTable.ServerConnections(new ConnectionTable(capacity: 1), maxConnections: 1);
-        connection.Features.Set(connections.Add(close: () => { }));
+        var connections = new InboundConnectionLimiter.ServerConnections(
+            new InboundConnectionLimiter(capacity: 1),
+            maxConnections: 1
+        );
+        connection.Features.Set(connections.AddAndEvictIfFull(close: () => { }));
         return (connection, responses.Reader);
     }
 

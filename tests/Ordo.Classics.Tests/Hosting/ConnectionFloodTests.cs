@@ -11,27 +11,27 @@ public sealed class ConnectionFloodTests : IDisposable
 {
     private const int FileDescriptorLimit = 600;
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _tempFolder = new();
     private readonly List<TcpClient> _idleConnections = [];
 
     [Fact]
     public async Task Sequencer_issues_IDs_while_idle_connections_exceed_the_descriptor_limit()
     {
-        var port = FreePorts.AllocateRange(3);
+        var port = TestPortAllocator.AllocateTcpRange(3);
         File.WriteAllLines(
-            _folder["config.py"],
+            _tempFolder["config.py"],
             ["HOST = \"127.0.0.1\"", $"sequencer_port = {port}", $"start_port = {port + 1}", "process_count = 2"]
         );
-        await using var sequencer = StartWithDescriptorLimit(_folder, "sequencer --config config.py");
+        await using var sequencer = StartWithDescriptorLimit(_tempFolder, "sequencer --config config.py");
         await sequencer.WaitForOutputLineAsync(line =>
             line.StartsWith("Sequencer is now accepting", StringComparison.Ordinal)
         );
 
         await OpenIdleConnectionsAsync(port + 1, port + 2);
-        Assert.Equal("1", await RequestAsync(port, "get"));
+        Assert.Equal("1", await SendTcpRequestAsync(port, "get"));
         await sequencer.WaitForOutputLineAsync(line => line == $"{port + 1} Server is sending the id b'1'");
         await sequencer.WaitForOutputLineAsync(line => line == $"{port + 2} Server is sending the id b'1'");
-        Assert.Equal(0, await sequencer.StopAsync());
+        Assert.Equal(0, await sequencer.TerminateAndWaitAsync());
         Assert.Empty(sequencer.ErrorLines);
     }
 
@@ -40,8 +40,8 @@ public sealed class ConnectionFloodTests : IDisposable
     [InlineData("primary", 1900)]
     public async Task Rejects_too_many_servers_and_reports_the_required_descriptor_limit(string arguments, int limit)
     {
-        File.WriteAllText(_folder["config.json"], """{"NO_OF_SERVERS": 25}""");
-        await using var process = StartWithDescriptorLimit(_folder, arguments);
+        File.WriteAllText(_tempFolder["config.json"], """{"NO_OF_SERVERS": 25}""");
+        await using var process = StartWithDescriptorLimit(_tempFolder, arguments);
         Assert.Equal(1, await process.WaitForExitAsync());
         Assert.Contains($"'ulimit -n {limit}'", Assert.Single(process.ErrorLines), StringComparison.Ordinal);
     }
@@ -49,57 +49,60 @@ public sealed class ConnectionFloodTests : IDisposable
     [Fact]
     public async Task Primary_issues_IDs_while_idle_connections_exceed_the_descriptor_limit()
     {
-        await using var cluster = new PrimaryClusterHarness();
+        await using var cluster = new PrimaryBackupClusterHarness();
         cluster.WriteConfigFile(servers: 2);
-        var servers = cluster.TrackProcess(
+        var servers = cluster.TrackProcessForDisposal(
             StartWithDescriptorLimit(
-                cluster.Folder,
-                $"primary {string.Join(' ', PrimaryClusterHarness.LongTimeoutArguments)}"
+                cluster.WorkingFolder,
+                $"primary {string.Join(' ', PrimaryBackupClusterHarness.LongFailureTimeoutArguments)}"
             )
         );
-        await PrimaryClusterHarness.WaitForLogMessageAsync(servers, "Server 1 is READY");
-        await PrimaryClusterHarness.WaitForLogMessageAsync(servers, "Server 2 is READY");
+        await PrimaryBackupClusterHarness.WaitForLogMessageAsync(servers, "Server 1 is READY");
+        await PrimaryBackupClusterHarness.WaitForLogMessageAsync(servers, "Server 2 is READY");
 
-        await OpenIdleConnectionsAsync(cluster.ControllerPort, cluster.InternalPort(1), cluster.ClientPort(2));
-        Assert.Equal(1, await cluster.GetIdAsync(2));
-        Assert.Equal(0, await servers.StopAsync());
+        await OpenIdleConnectionsAsync(cluster.ControllerPort, cluster.GetPeerPort(1), cluster.GetClientPort(2));
+        Assert.Equal(1, await cluster.RequestNextIdAsync(2));
+        Assert.Equal(0, await servers.TerminateAndWaitAsync());
         Assert.Empty(servers.ErrorLines);
     }
 
     [Fact]
     public async Task File_server_accepts_a_follower_while_idle_connections_exceed_the_descriptor_limit()
     {
-        var port = FreePorts.AllocateRange(6);
+        var port = TestPortAllocator.AllocateTcpRange(6);
         File.WriteAllLines(
-            _folder["servers.config"],
+            _tempFolder["servers.config"],
             [$"0 127.0.0.1 {port} {port + 1} {port + 2}", $"1 127.0.0.1 {port + 3} {port + 4} {port + 5}"]
         );
-        await using var leader = StartWithDescriptorLimit(_folder, "files 1 servers.config");
+        await using var leader = StartWithDescriptorLimit(_tempFolder, "files 1 servers.config");
         await leader.WaitForOutputLineAsync(line =>
             line.StartsWith("CLIENT_LISTENER: LISTENING", StringComparison.Ordinal)
         );
 
         await OpenIdleConnectionsAsync(port + 3, port + 4, port + 5);
-        await using var follower = StartWithDescriptorLimit(_folder, "files 0 servers.config");
+        await using var follower = StartWithDescriptorLimit(_tempFolder, "files 0 servers.config");
         await Eventually.TrueAsync("the leader creates the file", async () =>
         {
-            var response = await RequestAsync(port + 5, Base64Message.Encode("create a"));
+            var response = await SendTcpRequestAsync(port + 5, Base64StringListCodec.Encode("create a"));
             return Encoding.UTF8.GetString(Convert.FromBase64String(response)).Contains("FILE 'a'");
         });
-        Assert.Equal(0, await leader.StopAsync());
+        Assert.Equal(0, await leader.TerminateAndWaitAsync());
         Assert.Empty(leader.ErrorLines);
     }
 
     public void Dispose()
     {
         _idleConnections.ForEach(connection => connection.Dispose());
-        _folder.Dispose();
+        _tempFolder.Dispose();
     }
 
-    private static TestProcess StartWithDescriptorLimit(TemporaryFolder folder, string arguments) =>
-        TestProcess.StartShell(folder.Path, $"ulimit -n {FileDescriptorLimit}; exec ./ordo classic {arguments}");
+    private static TestChildProcess StartWithDescriptorLimit(TemporaryFolder folder, string arguments) =>
+        TestChildProcess.StartShellCommand(
+            folder.Path,
+            $"ulimit -n {FileDescriptorLimit}; exec ./ordo classic {arguments}"
+        );
 
-    private static async Task<string> RequestAsync(int port, string request)
+    private static async Task<string> SendTcpRequestAsync(int port, string request)
     {
         using var client = new TcpClient("127.0.0.1", port);
         using var reader = new StreamReader(client.GetStream());

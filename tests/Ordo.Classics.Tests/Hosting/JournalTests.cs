@@ -18,9 +18,12 @@ public sealed class JournalTests
             for (var restart = 0; restart < 4; restart++)
             {
                 var journal = Journal.Open(disk, out var recovered);
-                Assert.True(AreEqual(recovered, durable) || AreEqual(recovered, attempted), $"Seed {seed}");
+                Assert.True(
+                    AreRecordListsEqual(recovered, durable) || AreRecordListsEqual(recovered, attempted),
+                    $"Seed {seed}"
+                );
                 durable = [.. recovered];
-                disk.InjectPermanentFailure(random.Next(60));
+                disk.InjectFailureUntilRestart(random.Next(60));
                 try
                 {
                     while (true)
@@ -66,6 +69,6 @@ public sealed class JournalTests
         return record;
     }
 
-    private static bool AreEqual(IReadOnlyList<byte[]> left, List<byte[]> right) =>
+    private static bool AreRecordListsEqual(IReadOnlyList<byte[]> left, List<byte[]> right) =>
         left.Count == right.Count && left.Zip(right).All(pair => pair.First.AsSpan().SequenceEqual(pair.Second));
 }

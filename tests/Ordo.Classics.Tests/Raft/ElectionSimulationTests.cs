@@ -17,14 +17,18 @@ public sealed class ElectionSimulationTests
         var writes = new List<Task<bool>>();
         for (var election = 0; election < ElectionCount; election++)
         {
-            RunUntil(servers, () => servers.Leader != servers.IsolatedMemberId && !servers.Leader.IsNone);
-            writes.Add(servers[servers.Leader].SetValueAsync($"key{election}", $"{election}"));
-            RunUntil(servers, () => writes[^1].IsCompleted || servers.Leader == servers.IsolatedMemberId);
-            servers.IsolatedMemberId = servers.Leader;
+            StepClusterUntil(servers, () =>
+                servers.LatestLeaderId != servers.IsolatedMemberId && !servers.LatestLeaderId.IsNone
+            );
+            writes.Add(servers[servers.LatestLeaderId].SetValueAsync($"key{election}", $"{election}"));
+            StepClusterUntil(servers, () =>
+                writes[^1].IsCompleted || servers.LatestLeaderId == servers.IsolatedMemberId
+            );
+            servers.IsolatedMemberId = servers.LatestLeaderId;
         }
 
         servers.IsolatedMemberId = MemberId.None;
-        RunUntil(servers, () =>
+        StepClusterUntil(servers, () =>
             servers.Servers.All(server =>
                 server.KeyValueStore.Count == servers.Servers.Max(other => other.KeyValueStore.Count)
             ) && writes[^1].IsCompleted
@@ -39,7 +43,7 @@ public sealed class ElectionSimulationTests
         );
     }
 
-    private static void RunUntil(SimulatedRaftCluster servers, Func<bool> condition)
+    private static void StepClusterUntil(SimulatedRaftCluster servers, Func<bool> condition)
     {
         for (var steps = 0; !condition(); steps++)
         {

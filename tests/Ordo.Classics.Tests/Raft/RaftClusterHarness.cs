@@ -8,17 +8,17 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
 {
     private static readonly string[] RequiredPythonModules = ["grpc", "grpc_tools.protoc"];
 
-    private readonly TemporaryFolder _folder = new();
-    private readonly Dictionary<int, TestProcess> _runningServers = [];
+    private readonly TemporaryFolder _tempFolder = new();
+    private readonly Dictionary<int, TestChildProcess> _serverProcessesById = [];
     private readonly int _basePort;
-    private TestProcess? _pythonClientProcess;
+    private TestChildProcess? _pythonClientProcess;
 
     /// <summary>Configures some servers, and starts the first of them.</summary>
     public RaftClusterHarness(int count, int? startedCount = null)
     {
-        _basePort = FreePorts.AllocateRange(count);
+        _basePort = TestPortAllocator.AllocateTcpRange(count);
         File.WriteAllText(
-            _folder["config.conf"],
+            _tempFolder["config.conf"],
             string.Join('\n', Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {_basePort + id}"))
         );
         for (var id = 0; id < (startedCount ?? count); id++)
@@ -27,30 +27,30 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         }
     }
 
-    public string FolderPath => _folder.Path;
+    public string FolderPath => _tempFolder.Path;
 
-    public IReadOnlyCollection<int> RunningServerIds => _runningServers.Keys;
+    public IReadOnlyCollection<int> RunningServerIds => _serverProcessesById.Keys;
 
-    public TestProcess this[int id] => _runningServers[id];
+    public TestChildProcess this[int id] => _serverProcessesById[id];
 
-    public string GetAddress(int id) => $"127.0.0.1:{_basePort + id}";
+    public string GetServerAddress(int id) => $"127.0.0.1:{_basePort + id}";
 
     /// <summary>What a server has printed.</summary>
-    public string GetOutput(int id) => string.Join('\n', _runningServers[id].OutputLines);
+    public string GetServerOutput(int id) => string.Join('\n', _serverProcessesById[id].OutputLines);
 
     public void StartServer(int id) =>
-        _runningServers[id] = TestProcess.StartOrdo(_folder.Path, "classic", "raft", $"{id}");
+        _serverProcessesById[id] = TestChildProcess.StartOrdo(_tempFolder.Path, "classic", "raft", $"{id}");
 
     public async Task KillServerAsync(int id)
     {
-        await _runningServers[id].KillAsync();
-        _runningServers.Remove(id);
+        await _serverProcessesById[id].KillAndWaitAsync();
+        _serverProcessesById.Remove(id);
     }
 
     /// <summary>A server of the election lab, written in Python, in the place of one of ours.</summary>
-    public async Task<TestProcess> StartLegacyElectionServerAsync(int id)
+    public async Task<TestChildProcess> StartLegacyElectionServerAsync(int id)
     {
-        var server = Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "server", GetAddress(id));
+        var server = Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "server", GetServerAddress(id));
         await server.WaitForOutputLineAsync(line => line == "listening");
         return server;
     }
@@ -59,17 +59,17 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
     /// Starts a Python server of the log replication lab (lab7_server.py). It counts among the running servers.
     /// </summary>
     public void StartLegacyReplicationServer(int id) =>
-        _runningServers[id] = Python.StartScript(
+        _serverProcessesById[id] = Python.StartScript(
             "Raft/lab7_server.py",
             RequiredPythonModules,
             $"{id}",
-            _folder["config.conf"]
+            _tempFolder["config.conf"]
         );
 
     /// <summary>What a server printed last about itself.</summary>
-    public (string State, int Term) GetServerStateAndTerm(int id)
+    public (string State, int Term) GetLastPrintedRoleAndTerm(int id)
     {
-        var tokens = _runningServers[id]
+        var tokens = _serverProcessesById[id]
             .OutputLines.LastOrDefault(line => line.StartsWith("I am a ", StringComparison.Ordinal))
             ?.Split(' ', '.');
         return tokens is null ? ("", -1) : (tokens[3], int.Parse(tokens[^1], CultureInfo.InvariantCulture));
@@ -81,7 +81,9 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
         var leaders = new List<(int Id, int Term)>();
         await Eventually.TrueAsync("one server leads the others", () =>
         {
-            var states = _runningServers.Keys.Select(id => (Id: id, Status: GetServerStateAndTerm(id))).ToList();
+            var states = _serverProcessesById
+                .Keys.Select(id => (Id: id, Status: GetLastPrintedRoleAndTerm(id)))
+                .ToList();
             leaders =
             [
                 .. states
@@ -95,18 +97,18 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
 
     /// <summary>Calls a server as a client of others does.</summary>
     /// <returns>The answer as JSON; for a call that failed its code and text.</returns>
-    public async Task<string> CallRpcAsync(int id, string method, object? request = null)
+    public async Task<string> CallRpcViaPythonClientAsync(int id, string method, object? request = null)
     {
         _pythonClientProcess ??= Python.StartScript("Raft/raft_peer.py", RequiredPythonModules, "client");
         await _pythonClientProcess.WriteInputLineAsync(
-            $"{GetAddress(id)} {method} {JsonSerializer.Serialize(request ?? new object())}"
+            $"{GetServerAddress(id)} {method} {JsonSerializer.Serialize(request ?? new object())}"
         );
         return await _pythonClientProcess.WaitForNextOutputLineAsync(_ => true);
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _runningServers.Values)
+        foreach (var server in _serverProcessesById.Values)
         {
             await server.DisposeAsync();
         }
@@ -116,6 +118,6 @@ internal sealed class RaftClusterHarness : IAsyncDisposable
             await _pythonClientProcess.DisposeAsync();
         }
 
-        _folder.Dispose();
+        _tempFolder.Dispose();
     }
 }

@@ -13,21 +13,21 @@ public sealed class RaftDocumentationTests
         var commands = MarkdownGuide.ReadShellCommands(DocPath);
         Assert.Equal([true, false], commands.Select(command => command.IsServer));
         await using var cluster = new RaftClusterHarness(3, startedCount: 0);
-        await using var servers = TestProcess.StartShell(cluster.FolderPath, $"exec {commands[0].Line}");
+        await using var servers = TestChildProcess.StartShellCommand(cluster.FolderPath, $"exec {commands[0].Line}");
         await servers.WaitForOutputLineAsync(line => line.Contains("| I am a leader", StringComparison.Ordinal));
 
         // The session is repeated, because a follower learns of a commit only with the next heartbeat.
-        var session = commands[1].Line.Replace("127.0.0.1 5000", cluster.GetAddress(0), StringComparison.Ordinal);
+        var session = commands[1].Line.Replace("127.0.0.1 5000", cluster.GetServerAddress(0), StringComparison.Ordinal);
         var output = "";
         await Eventually.TrueAsync(
             () => $"the page shows this output:\n{output}",
             async () =>
             {
-                await using var client = TestProcess.StartShell(cluster.FolderPath, session);
+                await using var client = TestChildProcess.StartShellCommand(cluster.FolderPath, session);
                 output = string.Join('\n', (await client.WaitForResultAsync()).AssertSuccess());
                 return documentation.Contains($"```text\n{output}\n```", StringComparison.Ordinal);
             }
         );
-        Assert.Equal(0, await servers.InterruptAsync());
+        Assert.Equal(0, await servers.InterruptAndWaitAsync());
     }
 }

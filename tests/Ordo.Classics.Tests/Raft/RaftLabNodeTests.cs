@@ -10,13 +10,16 @@ public sealed class RaftLabNodeTests
 {
     private readonly List<string> _outputLines = [];
     private readonly List<string> _warnings = [];
-    private readonly RaftLabNode _server;
+    private readonly RaftLabNode _node;
     private Instant _now;
 
     public RaftLabNodeTests()
     {
-        var config = RaftConfig.Parse(["0 127.0.0.1 5000", "1 127.0.0.1 5001", "2 127.0.0.1 5002"], "config.conf");
-        _server = new RaftLabNode(
+        var config = RaftClusterConfig.Parse(
+            ["0 127.0.0.1 5000", "1 127.0.0.1 5001", "2 127.0.0.1 5002"],
+            "config.conf"
+        );
+        _node = new RaftLabNode(
             config,
             config.FindMemberId(0),
             _outputLines.Add,
@@ -29,37 +32,41 @@ public sealed class RaftLabNodeTests
     [Fact]
     public void New_leader_appends_no_entry_if_its_log_is_committed()
     {
-        Assert.True(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
+        Assert.True(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateLogEntry(1, 1, "a")));
 
-        Assert.Empty(WinElection());
+        Assert.Empty(WinElectionAndGetSentEntries());
     }
 
     [Fact]
     public void New_leader_commits_earlier_entries_with_a_no_op_in_the_legacy_layout()
     {
-        Assert.True(SendAppendEntries(term: 4, previous: (0, 0), commit: 0, CreateEntry(1, 4, "a")));
+        Assert.True(SendAppendEntries(term: 4, previous: (0, 0), commit: 0, CreateLogEntry(1, 4, "a")));
 
-        var noOp = Assert.Single(WinElection());
+        var noOp = Assert.Single(WinElectionAndGetSentEntries());
 
         // Field 1 is index 2, field 2 is term 5, and field 3 holds two empty strings.
         Assert.Equal("0802" + "1005" + "1A00" + "1A00", Convert.ToHexString(noOp.ToByteArray()));
-        Assert.Equal(["a"], _server.KeyValueStore.Keys);
+        Assert.Equal(["a"], _node.KeyValueStore.Keys);
     }
 
     [Fact]
     public void Timed_out_candidate_steps_down_for_one_timeout_and_ignores_late_votes()
     {
-        Tick();
-        var request = _server.DrainOutgoingCalls()[0];
-        Tick();
+        AdvanceToNextTick();
+        var request = _node.DrainOutgoingCalls()[0];
+        AdvanceToNextTick();
         var lostAt = _now;
         Assert.Equal(["Votes received", "I am a follower. Term: 1"], _outputLines.TakeLast(2));
 
-        _server.Receive(request.To, request.ToRaftMessage(new RequestVoteResponse { Term = 1, Result = true }), _now);
-        Assert.True(_server.Leader.IsNone);
-        Assert.Empty(_server.DrainOutgoingCalls());
+        _node.Receive(
+            request.To,
+            request.ConvertResponseToRaftMessage(new RequestVoteResponse { Term = 1, Result = true }),
+            _now
+        );
+        Assert.True(_node.LeaderId.IsNone);
+        Assert.Empty(_node.DrainOutgoingCalls());
 
-        Tick();
+        AdvanceToNextTick();
         Assert.InRange((_now - lostAt).TotalMilliseconds, 150, 300);
         Assert.Equal(["The leader is dead", "I am a candidate. Term: 2", "Voted for node 0"], _outputLines.TakeLast(3));
     }
@@ -70,23 +77,29 @@ public sealed class RaftLabNodeTests
     [InlineData(1, 2)] // Its term is later than the leader's.
     public void Invalid_entry_is_rejected_but_counts_as_a_heartbeat(int index, int term)
     {
-        Assert.False(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateEntry(index, term, "a")));
+        Assert.False(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateLogEntry(index, term, "a")));
 
-        Assert.Empty(_server.KeyValueStore);
-        Assert.False(_server.Leader.IsNone);
+        Assert.Empty(_node.KeyValueStore);
+        Assert.False(_node.LeaderId.IsNone);
     }
 
     [Fact]
     public void Rejects_an_append_that_conflicts_with_a_committed_entry()
     {
-        Assert.True(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateEntry(1, 1, "a")));
+        Assert.True(SendAppendEntries(term: 1, previous: (0, 0), commit: 1, CreateLogEntry(1, 1, "a")));
 
-        Assert.False(SendAppendEntries(term: 2, previous: (1, 2), commit: 2, CreateEntry(2, 2, "c")));
+        Assert.False(SendAppendEntries(term: 2, previous: (1, 2), commit: 2, CreateLogEntry(2, 2, "c")));
         Assert.False(
-            SendAppendEntries(term: 2, previous: (0, 0), commit: 2, CreateEntry(1, 2, "b"), CreateEntry(2, 2, "c"))
+            SendAppendEntries(
+                term: 2,
+                previous: (0, 0),
+                commit: 2,
+                CreateLogEntry(1, 2, "b"),
+                CreateLogEntry(2, 2, "c")
+            )
         );
 
-        Assert.Equal(["a"], _server.KeyValueStore.Keys);
+        Assert.Equal(["a"], _node.KeyValueStore.Keys);
         Assert.Equal("I am a follower. Term: 2", _outputLines[^1]);
         Assert.Contains("leader 1 conflicts", Assert.Single(_warnings), StringComparison.Ordinal);
     }
@@ -99,18 +112,16 @@ public sealed class RaftLabNodeTests
     public void Request_with_an_invalid_sender_or_term_has_no_effect(int sender, int term)
     {
         Assert.False(
-            _server
-                .HandleRequestVote(new RequestVoteRequest { CandidateId = sender, CandidateTerm = term }, _now)
-                .Result
+            _node.HandleRequestVote(new RequestVoteRequest { CandidateId = sender, CandidateTerm = term }, _now).Result
         );
         Assert.False(
-            _server.HandleAppendEntries(new AppendEntriesRequest { LeaderId = sender, LeaderTerm = term }, _now).Success
+            _node.HandleAppendEntries(new AppendEntriesRequest { LeaderId = sender, LeaderTerm = term }, _now).Success
         );
 
         Assert.Equal(["I am a follower. Term: 0"], _outputLines);
     }
 
-    private static Entry CreateEntry(int index, int term, string key) =>
+    private static Entry CreateLogEntry(int index, int term, string key) =>
         new()
         {
             Index = index,
@@ -129,28 +140,28 @@ public sealed class RaftLabNodeTests
             LeaderCommit = commit,
             Entries = { entries },
         };
-        return _server.HandleAppendEntries(request, _now).Success;
+        return _node.HandleAppendEntries(request, _now).Success;
     }
 
-    private void Tick()
+    private void AdvanceToNextTick()
     {
-        _now = _server.NextTickAt;
-        _server.Tick(_now);
+        _now = _node.NextTickAt;
+        _node.Tick(_now);
     }
 
     /// <summary>Elects the server, acknowledges its first request to one follower, and returns those entries.</summary>
-    private List<Entry> WinElection()
+    private List<Entry> WinElectionAndGetSentEntries()
     {
-        Tick();
-        var vote = _server.DrainOutgoingCalls()[0];
-        _server.Receive(
+        AdvanceToNextTick();
+        var vote = _node.DrainOutgoingCalls()[0];
+        _node.Receive(
             vote.To,
-            vote.ToRaftMessage(new RequestVoteResponse { Term = _server.Term, Result = true }),
+            vote.ConvertResponseToRaftMessage(new RequestVoteResponse { Term = _node.Term, Result = true }),
             _now
         );
-        var append = _server.DrainOutgoingCalls()[0];
-        var accepted = new AppendEntriesResponse { Term = _server.Term, Success = true };
-        _server.Receive(append.To, append.ToRaftMessage(accepted), _now);
+        var append = _node.DrainOutgoingCalls()[0];
+        var accepted = new AppendEntriesResponse { Term = _node.Term, Success = true };
+        _node.Receive(append.To, append.ConvertResponseToRaftMessage(accepted), _now);
         return [.. ((AppendEntriesRequest)append.GrpcRequest).Entries];
     }
 }

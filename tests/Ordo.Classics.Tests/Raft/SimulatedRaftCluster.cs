@@ -9,17 +9,17 @@ namespace Ordo.Classics.Tests.Raft;
 /// </summary>
 internal sealed class SimulatedRaftCluster
 {
-    private readonly RaftConfig _config;
+    private readonly RaftClusterConfig _config;
     private readonly List<RaftLabNode> _servers;
     private readonly SeededRandom _random;
     private readonly PriorityQueue<Action, long> _pendingDeliveries = new();
-    private readonly Dictionary<int, MemberId> _leadersByTerm = [];
+    private readonly Dictionary<int, MemberId> _leaderIdsByTerm = [];
     private Instant _now;
 
     public SimulatedRaftCluster(int count, ulong seed)
     {
         _random = new SeededRandom(seed);
-        _config = RaftConfig.Parse(
+        _config = RaftClusterConfig.Parse(
             Enumerable.Range(0, count).Select(id => $"{id} 127.0.0.1 {50_000 + id}"),
             "config.conf"
         );
@@ -40,7 +40,8 @@ internal sealed class SimulatedRaftCluster
     public MemberId IsolatedMemberId { get; set; }
 
     /// <summary>The leader of the newest term, cut off or not.</summary>
-    public MemberId Leader => _leadersByTerm.Count == 0 ? MemberId.None : _leadersByTerm[_leadersByTerm.Keys.Max()];
+    public MemberId LatestLeaderId =>
+        _leaderIdsByTerm.Count == 0 ? MemberId.None : _leaderIdsByTerm[_leaderIdsByTerm.Keys.Max()];
 
     public IReadOnlyList<RaftLabNode> Servers => _servers;
 
@@ -67,33 +68,33 @@ internal sealed class SimulatedRaftCluster
 
         foreach (var member in _config.MemberIds)
         {
-            SendCallsAndCheckLeader(member);
+            SendCallsAndAssertOneLeaderPerTerm(member);
         }
     }
 
     /// <summary>Makes the calls of a server, and checks whom it takes for its leader.</summary>
-    private void SendCallsAndCheckLeader(MemberId member)
+    private void SendCallsAndAssertOneLeaderPerTerm(MemberId member)
     {
         foreach (var call in this[member].DrainOutgoingCalls())
         {
-            Send(member, call.To, () =>
+            ScheduleLossyDelivery(member, call.To, () =>
             {
                 var response = call.GrpcRequest is RequestVoteRequest vote
-                    ? call.ToRaftMessage(this[call.To].HandleRequestVote(vote, _now))
-                    : call.ToRaftMessage(
+                    ? call.ConvertResponseToRaftMessage(this[call.To].HandleRequestVote(vote, _now))
+                    : call.ConvertResponseToRaftMessage(
                         this[call.To].HandleAppendEntries((AppendEntriesRequest)call.GrpcRequest, _now)
                     );
-                Send(call.To, member, () => this[member].Receive(call.To, response, _now));
+                ScheduleLossyDelivery(call.To, member, () => this[member].Receive(call.To, response, _now));
             });
         }
 
-        if (this[member].Leader is { IsNone: false } leader && !_leadersByTerm.TryAdd(this[member].Term, leader))
+        if (this[member].LeaderId is { IsNone: false } leader && !_leaderIdsByTerm.TryAdd(this[member].Term, leader))
         {
-            Assert.Equal(_leadersByTerm[this[member].Term], leader);
+            Assert.Equal(_leaderIdsByTerm[this[member].Term], leader);
         }
     }
 
-    private void Send(MemberId from, MemberId to, Action deliver)
+    private void ScheduleLossyDelivery(MemberId from, MemberId to, Action deliver)
     {
         if (!_random.NextBool(0.02))
         {

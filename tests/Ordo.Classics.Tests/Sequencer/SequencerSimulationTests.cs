@@ -32,7 +32,7 @@ public sealed class SequencerSimulationTests
         AssertBugDetected(SequencerScenario.DeliveryOrderInvariant, inSequencer: false, node =>
             new(node)
             {
-                AfterReceive = (from, message, effects) =>
+                AfterReceiveHook = (from, message, effects) =>
                     effects.Send(from, SequencerMessage.Acknowledgment(message.Id)),
             }
         );
@@ -40,21 +40,23 @@ public sealed class SequencerSimulationTests
     [Fact]
     public void Detects_a_sequencer_that_never_resends() =>
         AssertBugDetected(SequencerScenario.ProgressInvariant, inSequencer: true, node =>
-            new(node) { IgnoresTimeouts = true }
+            new(node) { SuppressesTimerTicks = true }
         );
 
     [Fact]
     public void Detects_a_sequencer_that_responds_before_the_servers_deliver() =>
         AssertBugDetected(SequencerScenario.DeliveryBeforeResponseInvariant, inSequencer: true, node => new(node)
             {
-                RewriteMessage = (message, _) => message.Kind == SequencerMessageKind.Response ? [] : [message],
-                AfterReceive = (from, message, effects) =>
+                MessageRewriter = (message, _) => message.Kind == SequencerMessageKind.Response ? [] : [message],
+                AfterReceiveHook = (from, message, effects) =>
                 {
                     if (message.Kind == SequencerMessageKind.Request)
                     {
                         effects.Send(
                             from,
-                            SequencerMessage.Response(SequencerStateRecord.Read(effects.RecordsToPersist).LastIssuedId)
+                            SequencerMessage.Response(
+                                SequencerStateRecord.ReadLatest(effects.RecordsToPersist).LastIssuedId
+                            )
                         );
                     }
                 },
@@ -75,6 +77,6 @@ public sealed class SequencerSimulationTests
                 );
             }
         });
-        Assert.Equal(invariant, violation.Invariant);
+        Assert.Equal(invariant, violation.InvariantName);
     }
 }

@@ -8,15 +8,15 @@ namespace Ordo.Cli.Tests.Api;
 /// <summary>Which requests go to another server, and which are never sent twice (PROMISES 15).</summary>
 public sealed class ApiClientTests
 {
-    private static readonly string UnavailableResponse = FakeHttpServer.CreateResponse(
+    private static readonly string UnavailableResponse = FakeHttpServer.FormatRawJsonResponse(
         503,
         """{"detail":"No leader."}"""
     );
-    private static readonly string OutcomeUnknownResponse = FakeHttpServer.CreateResponse(
+    private static readonly string OutcomeUnknownResponse = FakeHttpServer.FormatRawJsonResponse(
         504,
         """{"detail":"Nobody knows."}"""
     );
-    private static readonly string SuccessResponse = FakeHttpServer.CreateResponse(200, """{"first":7}""");
+    private static readonly string SuccessResponse = FakeHttpServer.FormatRawJsonResponse(200, """{"first":7}""");
 
     /// <summary>Who has a reason does not ask again, and one round is enough to see that all refuse.</summary>
     private static readonly ApiTimeouts NoRetryTimeouts = new(
@@ -41,14 +41,17 @@ public sealed class ApiClientTests
             7,
             new ApiClient([first.Address, second.Address]).Send(DeleteRequest).GetProperty("first").GetInt32()
         );
-        Assert.Equal(Assert.Single(first.Requests).Split("Host:")[0], Assert.Single(second.Requests).Split("Host:")[0]);
+        Assert.Equal(
+            Assert.Single(first.ReceivedRequests).Split("Host:")[0],
+            Assert.Single(second.ReceivedRequests).Split("Host:")[0]
+        );
     }
 
     [Fact]
     public void Skips_a_server_that_refuses_the_connection()
     {
         using var offline = new FakeHttpServer();
-        Assert.Empty(offline.Requests);
+        Assert.Empty(offline.ReceivedRequests);
         using var second = new FakeHttpServer(SuccessResponse);
         Assert.Equal(
             7,
@@ -64,16 +67,16 @@ public sealed class ApiClientTests
         var client = new ApiClient([first.Address, second.Address]);
         client.Send(DeleteRequest);
         client.Send(DeleteRequest);
-        Assert.Equal(2, second.Requests.Count);
+        Assert.Equal(2, second.ReceivedRequests.Count);
         Assert.Equal(7, client.Send(DeleteRequest).GetProperty("first").GetInt32()); // It has gone, and the other one comes next.
-        Assert.Equal(2, first.Requests.Count);
+        Assert.Equal(2, first.ReceivedRequests.Count);
     }
 
     [Fact]
     public void Unknown_outcome_is_retried_with_the_same_idempotency_key()
     {
         using var first = new FakeHttpServer(OutcomeUnknownResponse);
-        using var second = new FakeHttpServer(FakeHttpServer.CloseWithoutResponse);
+        using var second = new FakeHttpServer(FakeHttpServer.CloseWithoutResponseMarker);
         using var third = new FakeHttpServer(SuccessResponse);
         Assert.Equal(
             7,
@@ -84,7 +87,11 @@ public sealed class ApiClientTests
         );
         foreach (var server in new[] { first, second, third })
         {
-            Assert.Contains("Idempotency-Key: k-1\r\n", Assert.Single(server.Requests), StringComparison.Ordinal);
+            Assert.Contains(
+                "Idempotency-Key: k-1\r\n",
+                Assert.Single(server.ReceivedRequests),
+                StringComparison.Ordinal
+            );
         }
     }
 
@@ -92,12 +99,12 @@ public sealed class ApiClientTests
     public void Unknown_outcome_without_an_idempotency_key_is_reported_and_not_retried()
     {
         using var outcomeUnknown = new FakeHttpServer(OutcomeUnknownResponse);
-        using var disconnecting = new FakeHttpServer(FakeHttpServer.CloseWithoutResponse);
+        using var disconnecting = new FakeHttpServer(FakeHttpServer.CloseWithoutResponseMarker);
         using var other = new FakeHttpServer(SuccessResponse);
-        Assert.Equal("Nobody knows.", GetErrorMessage([outcomeUnknown.Address, other.Address], DeleteRequest));
+        Assert.Equal("Nobody knows.", SendAndGetErrorMessage([outcomeUnknown.Address, other.Address], DeleteRequest));
         Assert.StartsWith(
             "It is unknown whether this was done",
-            GetErrorMessage([disconnecting.Address, other.Address], DeleteRequest),
+            SendAndGetErrorMessage([disconnecting.Address, other.Address], DeleteRequest),
             StringComparison.Ordinal
         );
     }
@@ -106,24 +113,28 @@ public sealed class ApiClientTests
     public void Rejection_reports_the_error_detail_from_the_server()
     {
         using var server = new FakeHttpServer(
-            FakeHttpServer.CreateResponse(409, """{"title":"Conflict","detail":"It exists\nwith step 2."}""")
+            FakeHttpServer.FormatRawJsonResponse(409, """{"title":"Conflict","detail":"It exists\nwith step 2."}""")
         );
-        Assert.Equal("It exists with step 2.", GetErrorMessage([server.Address], DeleteRequest));
-        using var other = new FakeHttpServer(FakeHttpServer.CreateResponse(404, "<html>"));
-        Assert.Contains("404", GetErrorMessage([other.Address], DeleteRequest), StringComparison.Ordinal);
-        using var nonOrdoServer = new FakeHttpServer(FakeHttpServer.CreateResponse(200, "<html>"));
-        Assert.Contains("--server", GetErrorMessage([nonOrdoServer.Address], DeleteRequest), StringComparison.Ordinal);
+        Assert.Equal("It exists with step 2.", SendAndGetErrorMessage([server.Address], DeleteRequest));
+        using var other = new FakeHttpServer(FakeHttpServer.FormatRawJsonResponse(404, "<html>"));
+        Assert.Contains("404", SendAndGetErrorMessage([other.Address], DeleteRequest), StringComparison.Ordinal);
+        using var nonOrdoServer = new FakeHttpServer(FakeHttpServer.FormatRawJsonResponse(200, "<html>"));
+        Assert.Contains(
+            "--server",
+            SendAndGetErrorMessage([nonOrdoServer.Address], DeleteRequest),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public void No_quorum_error_takes_precedence_over_refused_connections()
     {
         using var offline = new FakeHttpServer();
-        Assert.Empty(offline.Requests);
+        Assert.Empty(offline.ReceivedRequests);
         using var first = new FakeHttpServer(UnavailableResponse);
         Assert.Equal(
             "No leader.",
-            GetErrorMessage([offline.Address, first.Address], RequestWithIdempotencyKey, NoRetryTimeouts)
+            SendAndGetErrorMessage([offline.Address, first.Address], RequestWithIdempotencyKey, NoRetryTimeouts)
         );
     }
 
@@ -132,8 +143,8 @@ public sealed class ApiClientTests
     {
         using var first = new FakeHttpServer();
         using var second = new FakeHttpServer();
-        Assert.Empty(first.Requests.Concat(second.Requests));
-        var error = GetErrorMessage([first.Address, second.Address], RequestWithIdempotencyKey, NoRetryTimeouts);
+        Assert.Empty(first.ReceivedRequests.Concat(second.ReceivedRequests));
+        var error = SendAndGetErrorMessage([first.Address, second.Address], RequestWithIdempotencyKey, NoRetryTimeouts);
         Assert.Equal(
             $"No answer: {first.Address}, {second.Address} refused the connection. Start a cluster with 'ordo up', or name one with --server.",
             error
@@ -146,10 +157,10 @@ public sealed class ApiClientTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         var serving = ServeAsync();
-        var server = new ApiServer("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port, IsSecure: true);
+        var server = new ApiServerAddress("127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port, UsesTls: true);
         Assert.Equal(
             "speaks no TLS: name it with http://",
-            HttpExchange.Send(server, RequestWithIdempotencyKey, TimeSpan.FromSeconds(30)).Error
+            HttpExchange.Send(server, RequestWithIdempotencyKey, TimeSpan.FromSeconds(30)).ConnectionError
         );
         await serving;
 
@@ -168,20 +179,20 @@ public sealed class ApiClientTests
         using var second = new FakeHttpServer(UnavailableResponse);
         Assert.Equal(
             "It is unknown whether this was done: No leader.",
-            GetErrorMessage([first.Address, second.Address], RequestWithIdempotencyKey, NoRetryTimeouts)
+            SendAndGetErrorMessage([first.Address, second.Address], RequestWithIdempotencyKey, NoRetryTimeouts)
         );
     }
 
     [Fact]
     public void Send_returns_the_HTTP_status_code()
     {
-        using var server = new FakeHttpServer(FakeHttpServer.CreateResponse(201, "{}"));
+        using var server = new FakeHttpServer(FakeHttpServer.FormatRawJsonResponse(201, "{}"));
         new ApiClient([server.Address]).Send(new ApiRequest("PUT", "/v1/sequences/a") { Body = "{}" }, out var status);
         Assert.Equal(201, status);
     }
 
-    private static string GetErrorMessage(
-        IReadOnlyList<ApiServer> servers,
+    private static string SendAndGetErrorMessage(
+        IReadOnlyList<ApiServerAddress> servers,
         ApiRequest request,
         ApiTimeouts? timeouts = null
     ) => Assert.ThrowsAny<CommandException>(() => new ApiClient(servers, timeouts).Send(request)).Message;

@@ -11,7 +11,7 @@ namespace Ordo.Cli.Tests.Api;
 internal sealed class FakeHttpServer : IDisposable
 {
     /// <summary>Stands for a connection that is closed when the request was read.</summary>
-    public const string CloseWithoutResponse = "";
+    public const string CloseWithoutResponseMarker = "";
 
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly List<string> _requests = [];
@@ -21,15 +21,15 @@ internal sealed class FakeHttpServer : IDisposable
     public FakeHttpServer(params string[] responses)
     {
         _listener.Start();
-        Address = new ApiServer("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port);
+        Address = new ApiServerAddress("127.0.0.1", ((IPEndPoint)_listener.LocalEndpoint).Port);
         _serveTask = Task.Run(() => ServeAsync(responses));
     }
 
     /// <summary>Where it listens.</summary>
-    public ApiServer Address { get; }
+    public ApiServerAddress Address { get; }
 
     /// <summary>The requests it read, as they came.</summary>
-    public IReadOnlyList<string> Requests
+    public IReadOnlyList<string> ReceivedRequests
     {
         get
         {
@@ -39,7 +39,7 @@ internal sealed class FakeHttpServer : IDisposable
     }
 
     /// <summary>A whole answer with a JSON body.</summary>
-    public static string CreateResponse(int status, string json) =>
+    public static string FormatRawJsonResponse(int status, string json) =>
         $"HTTP/1.1 {status} X\r\nContent-Length: {json.Length}\r\n\r\n{json}";
 
     /// <inheritdoc/>

@@ -8,7 +8,7 @@ public sealed class LoadRunTests
 {
     private const int RequestsPerPhase = 20;
 
-    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+    private static readonly TimeSpan OneHour = TimeSpan.FromHours(1);
 
     [Theory]
     [InlineData(LoadPlan.LeaderTarget, 1, new[] { 2 })]
@@ -16,8 +16,8 @@ public sealed class LoadRunTests
     [InlineData(LoadPlan.AllMembersTarget, 5, new[] { 0, 1, 2 })]
     public async Task Callers_send_requests_to_the_planned_target(string target, int callers, int[] members)
     {
-        var workload = new FakeWorkload();
-        var result = await RunAsync(workload, callers, target, members.Length);
+        var workload = new FakeBenchmarkWorkload();
+        var result = await RunLoadThroughBothPhasesAsync(workload, callers, target, members.Length);
         Assert.Equal(members, workload.RequestedMemberIndexes.Distinct().Order());
         Assert.Null(result.IdViolation);
         Assert.Equal(workload.RequestedMemberIndexes.Count, result.TotalRequestCount);
@@ -26,13 +26,17 @@ public sealed class LoadRunTests
             RequestsPerPhase - callers,
             result.TotalRequestCount - RequestsPerPhase + callers
         );
-        Assert.Equal(new MemberResourceUsage(1, TimeSpan.FromSeconds(1), 1), result.MemberUsage);
+        Assert.Equal(new MemberResourceUsage(1, TimeSpan.FromSeconds(1), 1), result.TotalMemberResourceUsage);
     }
 
     [Fact]
     public async Task Detects_a_skipped_id()
     {
-        var result = await RunAsync(new FakeWorkload { SkippedId = 3 }, callers: 2, LoadPlan.AllMembersTarget);
+        var result = await RunLoadThroughBothPhasesAsync(
+            new FakeBenchmarkWorkload { IdToSkip = 3 },
+            callers: 2,
+            LoadPlan.AllMembersTarget
+        );
         Assert.Equal("3 was given to nobody, and 4 was", result.IdViolation);
     }
 
@@ -40,17 +44,17 @@ public sealed class LoadRunTests
     public async Task Failing_caller_stops_the_run_and_all_other_callers()
     {
         const int capacity = 100_000;
-        var workload = new FakeWorkload { FailAtId = 10 };
+        var workload = new FakeBenchmarkWorkload { FailAtId = 10 };
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
-            new SampleRecorder(capacity, 3),
+            new IdAndLatencyRecorder(capacity, 3),
             new ManualTimeProvider(),
             TestContext.Current.CancellationToken
         );
         Assert.Equal("no more", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
-        Assert.Equal(0, workload.InFlightCount);
+        Assert.Equal(0, workload.InFlightRequestCount);
         Assert.InRange(workload.RequestedMemberIndexes.Count, 10, capacity - 1); // The others did not go on until the recorder was full.
     }
 
@@ -58,19 +62,19 @@ public sealed class LoadRunTests
     public async Task Stall_that_outlasts_the_measurement_extends_it()
     {
         var stall = new TaskCompletionSource();
-        var workload = new FakeWorkload { ResponseGate = stall.Task };
+        var workload = new FakeBenchmarkWorkload { ResponsesAllowedTask = stall.Task };
         var timers = new ManualTimeProvider();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(1, LoadPlan.AllMembersTarget),
             1,
-            new SampleRecorder(1_000_000, 1),
+            new IdAndLatencyRecorder(1_000_000, 1),
             timers,
             TestContext.Current.CancellationToken
         );
-        (await timers.WaitForNextTimerAsync()).Fire(); // The warm-up.
-        (await timers.WaitForNextTimerAsync()).Fire(); // The planned measurement, without a single answer.
-        var extensionTimer = await timers.WaitForNextTimerAsync();
+        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // The warm-up.
+        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // The planned measurement, without a single answer.
+        var extensionTimer = await timers.WaitForNextCreatedTimerAsync();
 
         var responsesReceived = workload.WaitForResponsesAsync(RequestsPerPhase);
         stall.SetResult();
@@ -84,30 +88,30 @@ public sealed class LoadRunTests
     public async Task Cancellation_stops_the_run()
     {
         using var stop = new CancellationTokenSource();
-        var workload = new FakeWorkload();
+        var workload = new FakeBenchmarkWorkload();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(2, LoadPlan.AllMembersTarget),
             1,
-            new SampleRecorder(1_000_000, 2),
+            new IdAndLatencyRecorder(1_000_000, 2),
             new ManualTimeProvider(),
             stop.Token
         );
         await workload.WaitForResponsesAsync(RequestsPerPhase);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => running);
-        Assert.Equal(0, workload.InFlightCount);
+        Assert.Equal(0, workload.InFlightRequestCount);
     }
 
     [Fact]
     public async Task Full_recorder_during_warm_up_fails_the_run()
     {
-        var workload = new FakeWorkload();
+        var workload = new FakeBenchmarkWorkload();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
-            new SampleRecorder(RequestsPerPhase, 3),
+            new IdAndLatencyRecorder(RequestsPerPhase, 3),
             new ManualTimeProvider(),
             TestContext.Current.CancellationToken
         );
@@ -120,21 +124,21 @@ public sealed class LoadRunTests
     public async Task Full_recorder_during_measurement_shortens_the_run_with_a_warning()
     {
         const int capacity = 100_000;
-        var workload = new FakeWorkload();
+        var workload = new FakeBenchmarkWorkload();
         var timers = new ManualTimeProvider();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(3, LoadPlan.AllMembersTarget),
             1,
-            new SampleRecorder(capacity, 3),
+            new IdAndLatencyRecorder(capacity, 3),
             timers,
             TestContext.Current.CancellationToken
         );
-        var warmUpTimer = await timers.WaitForNextTimerAsync();
+        var warmUpTimer = await timers.WaitForNextCreatedTimerAsync();
         await workload.WaitForResponsesAsync(RequestsPerPhase);
         warmUpTimer.Fire();
-        await timers.WaitForNextTimerAsync();
-        workload.FastRequestCount = int.MaxValue; // It is measured now.
+        await timers.WaitForNextCreatedTimerAsync();
+        workload.RequestCountBeforeSlowdown = int.MaxValue; // It is measured now.
         var result = await running;
         Assert.InRange(result.TotalRequestCount, capacity, capacity + 3);
         Assert.Null(result.IdViolation);
@@ -150,32 +154,41 @@ public sealed class LoadRunTests
     [InlineData(LoadPlan.AllMembersTarget, 0)]
     public async Task Leader_change_causes_a_warning_only_when_targeting_the_leader(string target, int warningCount)
     {
-        var result = await RunAsync(new FakeWorkload { ScriptedLeaderIndexes = new([2, 0]) }, callers: 1, target);
+        var result = await RunLoadThroughBothPhasesAsync(
+            new FakeBenchmarkWorkload { ScriptedLeaderIndexes = new([2, 0]) },
+            callers: 1,
+            target
+        );
         Assert.Equal(warningCount, result.Warnings.Count);
         Assert.All(result.Warnings, warning =>
             Assert.Contains("another member leads now", warning, StringComparison.Ordinal)
         );
     }
 
-    private static LoadPlan CreatePlan(int callers, string target) => new(callers, target, Hour, Hour);
+    private static LoadPlan CreatePlan(int callers, string target) => new(callers, target, OneHour, OneHour);
 
     /// <summary>
     /// Runs a plan: both its times pass once some requests were answered, and so many members were asked.
     /// </summary>
-    private static async Task<LoadResult> RunAsync(FakeWorkload workload, int callers, string target, int members = 1)
+    private static async Task<LoadResult> RunLoadThroughBothPhasesAsync(
+        FakeBenchmarkWorkload workload,
+        int callers,
+        string target,
+        int members = 1
+    )
     {
         var timers = new ManualTimeProvider();
         var running = LoadRun.RunAsync(
             workload,
             CreatePlan(callers, target),
             step: 1,
-            new SampleRecorder(1_000_000, callers),
+            new IdAndLatencyRecorder(1_000_000, callers),
             timers,
             TestContext.Current.CancellationToken
         );
         for (var phase = 0; phase < 2; phase++)
         {
-            var timer = await timers.WaitForNextTimerAsync();
+            var timer = await timers.WaitForNextCreatedTimerAsync();
             await workload.WaitForResponsesAsync(RequestsPerPhase);
             while (workload.RequestedMemberIndexes.Distinct().Count() < members)
             {

@@ -11,7 +11,7 @@ public sealed class OrdoWorkloadTests
     [InlineData(1, 5, 5)]
     [InlineData(10, 11, 20)]
     public void Accepts_a_range_of_the_requested_size(int count, long first, long last) =>
-        Assert.Equal(first, OrdoWorkload.GetFirstId(new IdRange(first, last), count));
+        Assert.Equal(first, OrdoWorkload.ValidateRangeAndGetFirstId(new IdRange(first, last), count));
 
     [Theory]
     [InlineData(10, 11, 19, 1)]
@@ -20,7 +20,7 @@ public sealed class OrdoWorkloadTests
     public void Rejects_a_range_with_the_wrong_size_or_step(int count, long first, long last, long step)
     {
         var failure = Assert.Throws<CommandException>(() =>
-            OrdoWorkload.GetFirstId(new IdRange(first, last, step), count)
+            OrdoWorkload.ValidateRangeAndGetFirstId(new IdRange(first, last, step), count)
         );
         Assert.StartsWith(
             "10 ids one after the other were asked for, and 11-",

@@ -6,15 +6,15 @@ namespace Ordo.Cli.Tests.Commands;
 /// <summary>Whose word <c>ordo cluster status</c> takes.</summary>
 public sealed class ClusterCommandTests
 {
-    private static readonly string NoLeaderResponse = FakeHttpServer.CreateResponse(
+    private static readonly string NoLeaderResponse = FakeHttpServer.FormatRawJsonResponse(
         200,
         """{"leader":null,"term":0,"members":[{"role":"follower"},{"role":"unreachable"}]}"""
     );
-    private static readonly string UnreachableLeaderResponse = FakeHttpServer.CreateResponse(
+    private static readonly string UnreachableLeaderResponse = FakeHttpServer.FormatRawJsonResponse(
         200,
         """{"leader":2,"term":2,"members":[{"role":"follower"},{"role":"unreachable"}]}"""
     );
-    private static readonly string HealthyResponse = FakeHttpServer.CreateResponse(
+    private static readonly string HealthyResponse = FakeHttpServer.FormatRawJsonResponse(
         200,
         """{"leader":2,"term":3,"members":[{"role":"follower"},{"role":"leader"}]}"""
     );
@@ -26,7 +26,7 @@ public sealed class ClusterCommandTests
         using var restarted = new FakeHttpServer(UnreachableLeaderResponse);
         using var healthy = new FakeHttpServer(HealthyResponse);
         using var unused = new FakeHttpServer(HealthyResponse);
-        var cluster = ClusterCommand.FetchStatus(
+        var cluster = ClusterCommand.FetchMostCompleteStatus(
             [leaderless.Address, restarted.Address, healthy.Address, unused.Address],
             TimeSpan.FromMinutes(1)
         );
@@ -41,7 +41,7 @@ public sealed class ClusterCommandTests
         Assert.Equal(
             2,
             ClusterCommand
-                .FetchStatus([leaderless.Address, restarted.Address], TimeSpan.FromMinutes(1))
+                .FetchMostCompleteStatus([leaderless.Address, restarted.Address], TimeSpan.FromMinutes(1))
                 .GetProperty("term")
                 .GetInt32()
         );
@@ -53,7 +53,10 @@ public sealed class ClusterCommandTests
         using var server = new FakeHttpServer(NoLeaderResponse, NoLeaderResponse, HealthyResponse);
         Assert.Equal(
             3,
-            ClusterCommand.FetchStatus([server.Address], TimeSpan.FromMinutes(1)).GetProperty("term").GetInt32()
+            ClusterCommand
+                .FetchMostCompleteStatus([server.Address], TimeSpan.FromMinutes(1))
+                .GetProperty("term")
+                .GetInt32()
         );
     }
 
@@ -61,6 +64,9 @@ public sealed class ClusterCommandTests
     public void Status_reports_no_leader_after_the_timeout()
     {
         using var server = new FakeHttpServer(NoLeaderResponse);
-        Assert.Equal(0, ClusterCommand.FetchStatus([server.Address], TimeSpan.Zero).GetProperty("term").GetInt32());
+        Assert.Equal(
+            0,
+            ClusterCommand.FetchMostCompleteStatus([server.Address], TimeSpan.Zero).GetProperty("term").GetInt32()
+        );
     }
 }

@@ -10,28 +10,35 @@ public sealed class DemoCallersTests : IDisposable
 {
     private const int RecorderCapacity = 1000;
 
-    private readonly CancellationTokenSource _stopSource = new();
-    private readonly DemoStatistics _statistics = new(new SampleRecorder(RecorderCapacity, callers: 3), callers: 3);
+    private readonly CancellationTokenSource _stopCallersTokenSource = new();
+    private readonly DemoStatistics _statistics = new(
+        new IdAndLatencyRecorder(RecorderCapacity, callers: 3),
+        callers: 3
+    );
     private long _lastId;
 
     [Fact]
     public async Task Failing_caller_stops_the_other_callers()
     {
-        var running = new DemoCallers(_statistics, _stopSource).RunAsync([
-            NextAsync,
-            NextAsync,
+        var running = new DemoCallers(_statistics, _stopCallersTokenSource).RunAsync([
+            IssueNextFakeIdAsync,
+            IssueNextFakeIdAsync,
             () => Task.FromException<long>(new CommandException("none")),
         ]);
         Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
-        Assert.True(_stopSource.IsCancellationRequested);
+        Assert.True(_stopCallersTokenSource.IsCancellationRequested);
         Assert.False(_statistics.IsRecorderFull); // It is not what ended them.
     }
 
     [Fact]
     public async Task Callers_stop_when_the_recorder_is_full()
     {
-        await new DemoCallers(_statistics, _stopSource).RunAsync([NextAsync, NextAsync, NextAsync]);
-        Assert.True(_stopSource.IsCancellationRequested && _statistics.IsRecorderFull);
+        await new DemoCallers(_statistics, _stopCallersTokenSource).RunAsync([
+            IssueNextFakeIdAsync,
+            IssueNextFakeIdAsync,
+            IssueNextFakeIdAsync,
+        ]);
+        Assert.True(_stopCallersTokenSource.IsCancellationRequested && _statistics.IsRecorderFull);
         Assert.InRange(_statistics.IdCount, RecorderCapacity, RecorderCapacity + 2);
     }
 
@@ -56,16 +63,16 @@ public sealed class DemoCallersTests : IDisposable
         var minute = 60 * Stopwatch.Frequency;
         _statistics.RecordId(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
         Assert.True(_statistics.GetLongestCallerWait() >= TimeSpan.FromMinutes(1));
-        var stall = _statistics.GetLongestStall();
-        Assert.True(_statistics.GetLongestStall() >= stall); // The present one is included.
+        var stall = _statistics.GetLongestGapBetweenIds();
+        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall); // The present one is included.
         _statistics.RecordId(caller: 1, id: 2, Stopwatch.GetTimestamp());
-        Assert.True(_statistics.GetLongestStall() >= stall);
+        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall);
         _statistics.ResetWaitTimes();
         Assert.Equal(TimeSpan.Zero, _statistics.GetLongestCallerWait());
         Assert.Equal((2, 2), (_statistics.IdCount, _statistics.HighestId));
     }
 
-    public void Dispose() => _stopSource.Dispose();
+    public void Dispose() => _stopCallersTokenSource.Dispose();
 
-    private Task<long> NextAsync() => Task.FromResult(Interlocked.Increment(ref _lastId));
+    private Task<long> IssueNextFakeIdAsync() => Task.FromResult(Interlocked.Increment(ref _lastId));
 }

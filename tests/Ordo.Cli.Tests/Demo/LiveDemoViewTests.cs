@@ -18,7 +18,7 @@ public sealed class LiveDemoViewTests
     [Fact]
     public void Frame_fits_80_columns_and_shows_killed_members()
     {
-        var statistics = new DemoStatistics(new SampleRecorder(10, 1), callers: 1);
+        var statistics = new DemoStatistics(new IdAndLatencyRecorder(10, 1), callers: 1);
         statistics.RecordId(caller: 0, id: 7, Stopwatch.GetTimestamp());
         var events = Enumerable
             .Range(1, 11)

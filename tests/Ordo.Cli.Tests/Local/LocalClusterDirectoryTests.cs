@@ -11,12 +11,12 @@ namespace Ordo.Cli.Tests.Local;
 /// <summary>What the first start of a cluster leaves behind, and what the next one makes of it.</summary>
 public sealed class LocalClusterDirectoryTests : IDisposable
 {
-    private readonly string _rootPath = Directory.CreateTempSubdirectory("ordo-folder-").FullName;
+    private readonly string _temporaryRootPath = Directory.CreateTempSubdirectory("ordo-folder-").FullName;
     private readonly int _freeBasePort = ClusterPorts.FindFreeBasePort(3);
 
-    private string DataPath => Path.Combine(_rootPath, "data");
+    private string DataPath => Path.Combine(_temporaryRootPath, "data");
 
-    public void Dispose() => Directory.Delete(_rootPath, recursive: true);
+    public void Dispose() => Directory.Delete(_temporaryRootPath, recursive: true);
 
     [Fact]
     public void Port_in_use_leaves_no_directory_behind()
@@ -67,7 +67,7 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     }
 
     private LocalClusterDirectory OpenDirectory(int? members, int? basePort) =>
-        LocalClusterDirectory.Open(DataPath, members, basePort);
+        LocalClusterDirectory.OpenOrCreate(DataPath, members, basePort);
 
     private CommandException AssertOpenFails(int? members, int? basePort) =>
         Assert.Throws<CommandException>(() => OpenDirectory(members, basePort));

@@ -18,8 +18,8 @@ public sealed class LocalClusterTests
         using var stop = new CancellationTokenSource();
         var running = harness.RunAsync(autoRestart: false, stop.Token);
         harness.ExitMember(2, "killed by signal 9");
-        Assert.Equal("started 1:1 2:2 3:3", await harness.ReadReportAsync());
-        Assert.Equal("ended 2: killed by signal 9", await harness.ReadReportAsync());
+        Assert.Equal("started 1:1 2:2 3:3", await harness.ReadNextReportedEventAsync());
+        Assert.Equal("ended 2: killed by signal 9", await harness.ReadNextReportedEventAsync());
 
         await stop.CancelAsync();
         await running;
@@ -35,9 +35,9 @@ public sealed class LocalClusterTests
         using var stop = new CancellationTokenSource();
         var running = harness.RunAsync(autoRestart: true, stop.Token);
         harness.ExitMember(3, "exit code 1");
-        Assert.Equal("started 1:1 2:2 3:3", await harness.ReadReportAsync());
-        Assert.Equal("ended 3: exit code 1, again in 0 ms", await harness.ReadReportAsync());
-        Assert.Equal("restarted 3 as 4", await harness.ReadReportAsync());
+        Assert.Equal("started 1:1 2:2 3:3", await harness.ReadNextReportedEventAsync());
+        Assert.Equal("ended 3: exit code 1, again in 0 ms", await harness.ReadNextReportedEventAsync());
+        Assert.Equal("restarted 3 as 4", await harness.ReadNextReportedEventAsync());
 
         await stop.CancelAsync();
         await running;
@@ -61,11 +61,11 @@ public sealed class LocalClusterTests
     [Fact]
     public async Task Member_that_fails_to_start_leaves_the_others_running()
     {
-        var harness = new LocalClusterHarness { FailingMemberId = 1 };
+        var harness = new LocalClusterHarness { MemberIdThatFailsToStart = 1 };
         using var stop = new CancellationTokenSource();
         var running = harness.RunAsync(autoRestart: false, stop.Token);
-        Assert.Equal("started 1:0 2:1 3:2", await harness.ReadReportAsync());
-        Assert.Equal("ended 1: it cannot", await harness.ReadReportAsync());
+        Assert.Equal("started 1:0 2:1 3:2", await harness.ReadNextReportedEventAsync());
+        Assert.Equal("ended 1: it cannot", await harness.ReadNextReportedEventAsync());
 
         await stop.CancelAsync();
         await running;
@@ -76,15 +76,15 @@ public sealed class LocalClusterTests
     /// <summary>
     /// Three members that do nothing until they are told to end, and a report that can be waited for.
     /// </summary>
-    private sealed class LocalClusterHarness : IClusterReporter
+    private sealed class LocalClusterHarness : IClusterEventReporter
     {
         private readonly ConcurrentDictionary<int, FakeRunningMember> _runningMembers = new();
-        private readonly Channel<string> _reports = Channel.CreateUnbounded<string>();
+        private readonly Channel<string> _reportedEventMessages = Channel.CreateUnbounded<string>();
         private readonly ConcurrentQueue<(int Member, string Operation)> _lifecycleCalls = new();
         private int _lastProcessId;
 
         /// <summary>The member that cannot be started; 0 for none.</summary>
-        public int FailingMemberId { get; init; }
+        public int MemberIdThatFailsToStart { get; init; }
 
         /// <summary>What was done to a member, in order.</summary>
         public IEnumerable<string> GetLifecycleCalls(int member) =>
@@ -96,23 +96,25 @@ public sealed class LocalClusterTests
                 StartMemberAsync,
                 new MemberCommandLine("ordo.json", memberCount: 3),
                 this,
-                new StartupMonitor(Members, NeverReadyAsync, this),
+                new ClusterStartupMonitor(Members, NeverReadyAsync, this),
                 autoRestart
             ).RunAsync(stop);
 
         public void ExitMember(int member, string reason) => _runningMembers[member].Exit(reason);
 
         /// <summary>What it tells next, as soon as it does.</summary>
-        public async Task<string> ReadReportAsync() =>
-            await _reports.Reader.ReadAsync(TestContext.Current.CancellationToken);
+        public async Task<string> ReadNextReportedEventAsync() =>
+            await _reportedEventMessages.Reader.ReadAsync(TestContext.Current.CancellationToken);
 
-        public void OnStarted(IReadOnlyList<(ClusterFileMember Member, int ProcessId)> members) =>
-            Report("started " + string.Join(' ', members.Select(member => $"{member.Member.Id}:{member.ProcessId}")));
+        public void OnAllMembersStarted(IReadOnlyList<(ClusterFileMember Member, int ProcessId)> members) =>
+            RecordReportedEvent(
+                "started " + string.Join(' ', members.Select(member => $"{member.Member.Id}:{member.ProcessId}"))
+            );
 
-        public void OnReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late) =>
-            Report("ready");
+        public void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late) =>
+            RecordReportedEvent("ready");
 
-        public void OnLateMemberReady(ClusterFileMember member) => Report("joined");
+        public void OnLateMemberReady(ClusterFileMember member) => RecordReportedEvent("joined");
 
         public void OnMemberExited(
             ClusterFileMember member,
@@ -120,21 +122,21 @@ public sealed class LocalClusterTests
             string restartCommand,
             TimeSpan? restartDelay
         ) =>
-            Report(
+            RecordReportedEvent(
                 $"ended {member.Id}: {reason}{(restartDelay is { } delay ? $", again in {delay.TotalMilliseconds} ms" : "")}"
             );
 
         public void OnMemberRestarted(ClusterFileMember member, int processId) =>
-            Report($"restarted {member.Id} as {processId}");
+            RecordReportedEvent($"restarted {member.Id} as {processId}");
 
         private static Task NeverReadyAsync(ClusterFileMember member, CancellationToken stop) =>
             new TaskCompletionSource().Task.WaitAsync(stop);
 
-        private void Report(string message) => _reports.Writer.TryWrite(message);
+        private void RecordReportedEvent(string message) => _reportedEventMessages.Writer.TryWrite(message);
 
         private Task<IRunningMember> StartMemberAsync(ClusterFileMember member)
         {
-            if (member.Id == FailingMemberId)
+            if (member.Id == MemberIdThatFailsToStart)
             {
                 throw new LocalMemberStartException("it cannot");
             }
@@ -152,15 +154,15 @@ public sealed class LocalClusterTests
         ConcurrentQueue<(int Member, string Operation)> lifecycleCalls
     ) : IRunningMember
     {
-        private readonly TaskCompletionSource<string?> _exited = new(
+        private readonly TaskCompletionSource<string?> _exitReasonSource = new(
             TaskCreationOptions.RunContinuationsAsynchronously
         );
 
         public int ProcessId => processId;
 
-        public Task<string?> Completion => _exited.Task;
+        public Task<string?> ExitReasonTask => _exitReasonSource.Task;
 
-        public void Exit(string? reason) => _exited.TrySetResult(reason);
+        public void Exit(string? reason) => _exitReasonSource.TrySetResult(reason);
 
         public Task StopAsync()
         {

@@ -10,14 +10,14 @@ public sealed class LineBatchReaderTests
     [Fact]
     public void Returns_available_lines_at_once_and_accepts_an_unterminated_last_line()
     {
-        Assert.Equal(["a\n\nb\r\n:3", "c:1"], ReadAllBatches(new ChunkedStream("a\n\nb\r\nc"), maxLines: 10));
-        Assert.Equal(["a\n:1", "bc\n:1"], ReadAllBatches(new ChunkedStream("a\nb", "c\n"), maxLines: 10));
-        Assert.Empty(ReadAllBatches(new ChunkedStream(), maxLines: 10));
+        Assert.Equal(["a\n\nb\r\n:3", "c:1"], ReadAllBatches(new OneChunkPerReadStream("a\n\nb\r\nc"), maxLines: 10));
+        Assert.Equal(["a\n:1", "bc\n:1"], ReadAllBatches(new OneChunkPerReadStream("a\nb", "c\n"), maxLines: 10));
+        Assert.Empty(ReadAllBatches(new OneChunkPerReadStream(), maxLines: 10));
     }
 
     [Fact]
     public void Batch_has_at_most_the_maximum_number_of_lines() =>
-        Assert.Equal(["a\nb\n:2", "c\n:1"], ReadAllBatches(new ChunkedStream("a\nb\nc\n"), maxLines: 2));
+        Assert.Equal(["a\nb\n:2", "c\n:1"], ReadAllBatches(new OneChunkPerReadStream("a\nb\nc\n"), maxLines: 2));
 
     [Fact]
     public void Line_length_is_limited_to_the_maximum_message_size()
@@ -25,9 +25,11 @@ public sealed class LineBatchReaderTests
         var longest = new string('x', TopicRules.MaxMessageBytes);
         Assert.Equal(
             [$"{longest}\r\n:1", "y\n:1"],
-            ReadAllBatches(new ChunkedStream(longest, "\r\n", "y\n"), maxLines: 10)
+            ReadAllBatches(new OneChunkPerReadStream(longest, "\r\n", "y\n"), maxLines: 10)
         );
-        Assert.Throws<CommandException>(() => ReadAllBatches(new ChunkedStream(longest, "xxx\n"), maxLines: 10));
+        Assert.Throws<CommandException>(() =>
+            ReadAllBatches(new OneChunkPerReadStream(longest, "xxx\n"), maxLines: 10)
+        );
     }
 
     private static List<string> ReadAllBatches(Stream input, int maxLines)
@@ -43,7 +45,7 @@ public sealed class LineBatchReaderTests
     }
 
     /// <summary>A stream that gives each text by itself, as a pipe may.</summary>
-    private sealed class ChunkedStream(params string[] texts) : MemoryStream
+    private sealed class OneChunkPerReadStream(params string[] texts) : MemoryStream
     {
         private readonly Queue<byte[]> _chunks = new(texts.Select(Encoding.UTF8.GetBytes));
 

@@ -11,7 +11,7 @@ namespace Ordo.Cli.Tests.Wal;
 /// <summary>What <c>ordo wal</c> prints of a log.</summary>
 public sealed class WalPrinterTests
 {
-    private static readonly StorageIdentity Identity = new(
+    private static readonly StorageIdentity SampleStorageIdentity = new(
         Guid.Parse("00000000-0000-0000-0000-0000000000c1"),
         new MemberId(2)
     );
@@ -31,7 +31,7 @@ public sealed class WalPrinterTests
               record 4 at 256: 3 bytes that make no sense to this version
             end in wal-0000000000000001.log at 296: record 5 comes next
             """,
-            PrintAsText(CreateSampleLog())
+            PrintAsText(CreateDiskWithSampleLog())
         );
     }
 
@@ -41,7 +41,7 @@ public sealed class WalPrinterTests
         var disk = new MemoryDisk();
         using var log = WriteAheadLog.Open(
             disk,
-            Identity,
+            SampleStorageIdentity,
             new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
             (_, _, _) => { }
         );
@@ -50,7 +50,7 @@ public sealed class WalPrinterTests
             session: null,
             new PublishCommand("rates", [new MessageContent(new byte[3]), new MessageContent(new byte[4])])
         );
-        Write(
+        WriteAndFlushRecord(
             log,
             new LogRecord(
                 new PersistBatch(
@@ -76,7 +76,7 @@ public sealed class WalPrinterTests
     [Fact]
     public void Reports_the_position_of_a_torn_tail_and_of_corruption()
     {
-        var torn = CreateSampleLog();
+        var torn = CreateDiskWithSampleLog();
         torn.FlipBits("wal-0000000000000001.log", 256 + 32, 1);
         Assert.EndsWith(
             "at 256: record 4 comes next; a torn record of 35 bytes follows, which the next start cuts",
@@ -84,7 +84,7 @@ public sealed class WalPrinterTests
             StringComparison.Ordinal
         );
 
-        var damaged = CreateSampleLog();
+        var damaged = CreateDiskWithSampleLog();
         damaged.FlipBits("wal-0000000000000001.log", 112 + 40, 1);
         Assert.EndsWith("damage in wal-0000000000000001.log at 112", PrintAsText(damaged), StringComparison.Ordinal);
     }
@@ -92,7 +92,7 @@ public sealed class WalPrinterTests
     [Fact]
     public void Json_output_has_one_object_per_line()
     {
-        var printed = Print(CreateSampleLog(), output => new JsonWalPrinter(output)).Split('\n');
+        var printed = PrintLogToString(CreateDiskWithSampleLog(), output => new JsonWalPrinter(output)).Split('\n');
         var lines = printed.Select(line => JsonDocument.Parse(line).RootElement).ToList();
         Assert.Equal(
             ["segment", "record", "record", "tail-marker", "unknown", "end"],
@@ -105,9 +105,9 @@ public sealed class WalPrinterTests
         );
     }
 
-    private static string PrintAsText(MemoryDisk disk) => Print(disk, output => new TextWalPrinter(output));
+    private static string PrintAsText(MemoryDisk disk) => PrintLogToString(disk, output => new TextWalPrinter(output));
 
-    private static string Print(MemoryDisk disk, Func<TextWriter, WalPrinter> createPrinter)
+    private static string PrintLogToString(MemoryDisk disk, Func<TextWriter, WalPrinter> createPrinter)
     {
         var output = new StringWriter { NewLine = "\n" };
         var printer = createPrinter(output);
@@ -119,12 +119,12 @@ public sealed class WalPrinterTests
         return output.ToString().TrimEnd('\n');
     }
 
-    private static MemoryDisk CreateSampleLog()
+    private static MemoryDisk CreateDiskWithSampleLog()
     {
         var disk = new MemoryDisk();
         using var log = WriteAheadLog.Open(
             disk,
-            Identity,
+            SampleStorageIdentity,
             new WalOptions { SegmentBytes = 9 * 1024 * 1024 },
             (_, _, _) => { }
         );
@@ -134,7 +134,7 @@ public sealed class WalPrinterTests
             new NextIdsCommand("invoices", 5, IdempotencyKey: "order-1")
         );
         var create = EncodeCommand(2, null, new CreateSequenceCommand("tickets", 100, 10, 5000));
-        Write(
+        WriteAndFlushRecord(
             log,
             new LogRecord(
                 new PersistBatch(0, new Term(3), MemberId.None, default, default, default, default),
@@ -142,7 +142,7 @@ public sealed class WalPrinterTests
                 MemberMetadata.Empty
             )
         );
-        Write(
+        WriteAndFlushRecord(
             log,
             new LogRecord(
                 new PersistBatch(
@@ -163,13 +163,13 @@ public sealed class WalPrinterTests
                 MemberMetadata.Empty
             )
         );
-        log.AppendTailMarker();
+        log.AppendAndFlushEmptyTailRecord();
         log.Write([1, 2, 3]);
         log.Flush();
         return disk;
     }
 
-    private static void Write(WriteAheadLog log, LogRecord record)
+    private static void WriteAndFlushRecord(WriteAheadLog log, LogRecord record)
     {
         var payload = new ByteWriter();
         record.Write(payload);

@@ -12,14 +12,14 @@ public sealed class ClusterMismatchTests
         await using var member = await FakeMember.StartAsync(cluster);
         await using var foreignMember = await FakeMember.StartAsync(otherCluster);
         await using var client = ClientHarness.CreateClient(
-            ClientHarness.CreateOptions(members: [member, foreignMember])
+            ClientHarness.CreateClientOptions(members: [member, foreignMember])
         );
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await client.GetSequence("orders").NextAsync()
         );
         Assert.Equal(OrdoErrorCode.ClusterMismatch, rejected.ErrorCode);
-        Assert.Contains(cluster.Id.ToString(), rejected.Message, StringComparison.Ordinal);
-        Assert.Contains(otherCluster.Id.ToString(), rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(cluster.ClusterId.ToString(), rejected.Message, StringComparison.Ordinal);
+        Assert.Contains(otherCluster.ClusterId.ToString(), rejected.Message, StringComparison.Ordinal);
         Assert.Equal(
             OrdoErrorCode.ClusterMismatch,
             (
@@ -38,7 +38,7 @@ public sealed class ClusterMismatchTests
         await using var member = await FakeMember.StartAsync(cluster);
         await using var foreignMember = await FakeMember.StartAsync(otherCluster);
         await using var client = ClientHarness.CreateClient(
-            CreateOptionsWithClusterId(cluster.Id, foreignMember, member)
+            CreateOptionsWithClusterId(cluster.ClusterId, foreignMember, member)
         );
         Assert.Equal(1, await client.GetSequence("orders").NextAsync());
         Assert.Equal(0, otherCluster.GetIssuedIdCount("orders"));
@@ -49,7 +49,7 @@ public sealed class ClusterMismatchTests
     {
         var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
         await using var member = await FakeMember.StartAsync(cluster);
-        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
         Assert.Equal(1, await client.GetSequence("orders").NextAsync());
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
@@ -87,7 +87,7 @@ public sealed class ClusterMismatchTests
     {
         var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
         await using var member = await FakeMember.StartAsync(cluster);
-        await using var client = ClientHarness.CreateClient(CreateOptionsWithClusterId(cluster.Id, member));
+        await using var client = ClientHarness.CreateClient(CreateOptionsWithClusterId(cluster.ClusterId, member));
         Assert.Null(await client.GetSequence("orders").GetAsync());
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
@@ -105,9 +105,9 @@ public sealed class ClusterMismatchTests
     {
         var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
         await using var member = await FakeMember.StartAsync(cluster);
-        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
         var received = new TaskCompletionSource();
-        member.RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         member.OnNextIdRequestReceived = _ => received.TrySetResult();
         var call = client.GetSequence("orders").NextAsync().AsTask();
         await received.Task;
@@ -123,11 +123,11 @@ public sealed class ClusterMismatchTests
     {
         var cluster = new FakeCluster { IsBootstrapped = false };
         await using var member = await FakeMember.StartAsync(cluster);
-        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
         Assert.Null((await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
         cluster.IsBootstrapped = true;
         Assert.Equal(1, await client.GetSequence("orders").NextAsync());
-        Assert.Equal(cluster.Id, (await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
+        Assert.Equal(cluster.ClusterId, (await client.DescribeClusterAsync(TestContext.Current.CancellationToken)).Id);
     }
 
     [Fact]
@@ -135,11 +135,11 @@ public sealed class ClusterMismatchTests
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var unresponsive = await FakeMember.StartAsync(new FakeCluster());
-        unresponsive.BeforeUnaryCall = _ => new TaskCompletionSource().Task;
+        unresponsive.BeforeUnaryCallHook = _ => new TaskCompletionSource().Task;
         var settings = ClientSettings.FromOptions(
-            ClientHarness.CreateOptions(members: [member, unresponsive]),
+            ClientHarness.CreateClientOptions(members: [member, unresponsive]),
             TimeProvider.System,
-            new FirstMemberRandom()
+            new AlwaysPickFirstMemberRandom()
         );
         await using var client = new OrdoClient(settings);
         Assert.Equal(1, await client.GetSequence("orders").NextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30))); // The time for a connection is a minute.
@@ -147,13 +147,13 @@ public sealed class ClusterMismatchTests
 
     private static OrdoClientOptions CreateOptionsWithClusterId(Guid clusterId, params ReadOnlySpan<FakeMember> members)
     {
-        var options = ClientHarness.CreateOptions(timeout: null, members);
+        var options = ClientHarness.CreateClientOptions(timeout: null, members);
         options.ClusterId = clusterId;
         return options;
     }
 
     /// <summary>Chance that stays with the first member of those that are free.</summary>
-    private sealed class FirstMemberRandom : Random
+    private sealed class AlwaysPickFirstMemberRandom : Random
     {
         public override int Next(int maxValue) => 1;
     }

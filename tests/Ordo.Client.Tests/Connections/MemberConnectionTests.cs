@@ -11,34 +11,34 @@ public sealed class MemberConnectionTests
     [Fact]
     public async Task Call_on_a_disposed_channel_fails_as_unavailable_and_unsent()
     {
-        var channel = CreateChannel();
+        var channel = CreateUnreachableChannel();
         channel.Dispose();
         var call = await Assert.ThrowsAsync<MemberCallException>(() =>
-            channel.CallAsync(
+            channel.CallUnaryAsync(
                 UnaryCallInvoker.DescribeRpc,
                 new DescribeRequest(),
                 TimeSpan.FromSeconds(1),
                 CancellationToken.None
             )
         );
-        Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasSent));
+        Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasRequestSent));
         var stream = Assert.Throws<MemberCallException>(() => channel.OpenNextIdStream(CancellationToken.None));
-        Assert.Equal((StatusCode.Unavailable, false), (stream.StatusCode, stream.WasSent));
+        Assert.Equal((StatusCode.Unavailable, false), (stream.StatusCode, stream.WasRequestSent));
     }
 
     [Fact]
     public async Task Call_without_a_connection_is_reported_as_unsent()
     {
-        using var channel = CreateChannel();
+        using var channel = CreateUnreachableChannel();
         var call = await Assert.ThrowsAsync<MemberCallException>(() =>
-            channel.CallAsync(
+            channel.CallUnaryAsync(
                 UnaryCallInvoker.DescribeRpc,
                 new DescribeRequest(),
                 TimeSpan.FromSeconds(30),
                 CancellationToken.None
             )
         );
-        Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasSent));
+        Assert.Equal((StatusCode.Unavailable, false), (call.StatusCode, call.WasRequestSent));
     }
 
     [Theory]
@@ -56,7 +56,7 @@ public sealed class MemberConnectionTests
             )
         );
         using var cancellationSource = new CancellationTokenSource();
-        member.BeforeUnaryCall = _ => new TaskCompletionSource().Task;
+        member.BeforeUnaryCallHook = _ => new TaskCompletionSource().Task;
         member.OnUnaryCallReceived = _ =>
         {
             if (isCanceled)
@@ -68,7 +68,7 @@ public sealed class MemberConnectionTests
                 member.AbortConnections();
             }
         };
-        var call = channel.CallAsync(
+        var call = channel.CallUnaryAsync(
             UnaryCallInvoker.DescribeRpc,
             new DescribeRequest(),
             TimeSpan.FromMinutes(1),
@@ -77,30 +77,30 @@ public sealed class MemberConnectionTests
         var failure = isCanceled
             ? (await Assert.ThrowsAsync<OperationCanceledException>(() => call)).InnerException
             : await Assert.ThrowsAsync<MemberCallException>(() => call);
-        Assert.True(Assert.IsType<MemberCallException>(failure).WasSent);
+        Assert.True(Assert.IsType<MemberCallException>(failure).WasRequestSent);
     }
 
     [Fact]
     public void Sustained_unavailability_triggers_failover()
     {
-        using var channel = CreateChannel();
+        using var channel = CreateUnreachableChannel();
         var connection = new MemberConnection(UnreachableAddress, channel);
-        Assert.False(connection.RecordUnavailable(AtMilliseconds(0)));
-        Assert.False(connection.RecordUnavailable(AtMilliseconds(10)));
-        Assert.False(connection.RecordUnavailable(AtMilliseconds(20)));
-        Assert.True(connection.RecordUnavailable(AtMilliseconds(100)));
+        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(0)));
+        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(10)));
+        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(20)));
+        Assert.True(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(100)));
         Assert.True(connection.RecordSuccess());
         Assert.False(connection.RecordSuccess());
-        Assert.False(connection.RecordUnavailable(AtMilliseconds(110)));
-        Assert.False(connection.RecordUnavailable(AtMilliseconds(300)));
-        Assert.True(connection.RecordUnavailable(AtMilliseconds(310)));
+        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(110)));
+        Assert.False(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(300)));
+        Assert.True(connection.RecordUnavailableAndCheckThreshold(MillisecondsToTimeSpan(310)));
     }
 
     [Fact]
     public async Task Session_quota_error_is_reported_and_keeps_the_connection()
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         member.UnaryCallErrorSelector = method =>
             method == "OpenSession"
                 ? FakeCluster.CreateRpcException(StatusCode.ResourceExhausted, "session-quota-exceeded")
@@ -114,21 +114,21 @@ public sealed class MemberConnectionTests
 
         member.UnaryCallErrorSelector = _ => null;
         Assert.Equal(1, await orders.NextAsync());
-        Assert.Equal(1, member.TotalConnectionCount);
+        Assert.Equal(1, member.TotalAcceptedConnectionCount);
     }
 
     [Fact]
     public async Task Call_timeout_does_not_close_the_shared_connection()
     {
         await using var harness = await ClientHarness.StartAsync(timeout: TimeSpan.FromMinutes(2));
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        member.BeforeUnaryCall = method => method == "Get" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        member.BeforeUnaryCallHook = method => method == "Get" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var read = orders.GetAsync();
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
         Assert.Equal(2, await orders.NextAsync());
-        Assert.Equal(1, member.TotalConnectionCount);
+        Assert.Equal(1, member.TotalAcceptedConnectionCount);
     }
 
     [Fact]
@@ -141,9 +141,9 @@ public sealed class MemberConnectionTests
         Assert.Equal(1, await orders.NextAsync());
         var first = harness.Client.ConnectionManager.CurrentConnection;
         var getCalls = 0;
-        foreach (var member in harness.Members)
+        foreach (var member in harness.FakeMembers)
         {
-            member.BeforeUnaryCall = method =>
+            member.BeforeUnaryCallHook = method =>
                 method == "Get" && Interlocked.Increment(ref getCalls) == 1
                     ? new TaskCompletionSource().Task
                     : Task.CompletedTask;
@@ -157,7 +157,7 @@ public sealed class MemberConnectionTests
     public async Task Backs_off_from_members_that_only_respond_to_Describe()
     {
         await using var harness = await ClientHarness.StartAsync(members: 2, timeout: ClientHarness.ShortTimeout);
-        foreach (var member in harness.Members)
+        foreach (var member in harness.FakeMembers)
         {
             member.UnaryCallErrorSelector = method =>
                 method == "Describe" ? null : new RpcException(new Status(StatusCode.Internal, "Broken by the test."));
@@ -165,12 +165,12 @@ public sealed class MemberConnectionTests
 
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
-        Assert.InRange(harness.Members.Sum(member => member.TotalConnectionCount), 0, 100); // Each waits half of 2 s at least in the end.
+        Assert.InRange(harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount), 0, 100); // Each waits half of 2 s at least in the end.
     }
 
     private static readonly Uri UnreachableAddress = new("http://127.0.0.1:1");
 
-    private static MemberChannel CreateChannel() =>
+    private static MemberChannel CreateUnreachableChannel() =>
         new(
             UnreachableAddress,
             ClientSettings.FromOptions(
@@ -180,5 +180,5 @@ public sealed class MemberConnectionTests
             )
         );
 
-    private static TimeSpan AtMilliseconds(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
+    private static TimeSpan MillisecondsToTimeSpan(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 }

@@ -53,7 +53,7 @@ public sealed class MemberSelectorTests
     {
         var selector = new MemberSelector(new Random(1), MaxBackoff);
         var address = new Uri("http://a:1");
-        selector.Add(address);
+        selector.AddMember(address);
         RecordFailures(selector, address, 10);
         selector.RecordSuccess(address);
         Assert.Equal(TimeSpan.Zero, selector.SelectNext(TimeSpan.Zero)!.Value.Delay);
@@ -89,11 +89,11 @@ public sealed class MemberSelectorTests
         var selector = CreateSelector(new Random(1));
         foreach (var address in selector.Addresses.ToList())
         {
-            Assert.Null(selector.AllExcludedReason);
+            Assert.Null(selector.AllMembersExcludedReason);
             selector.ExcludeMember(address, "another cluster");
         }
 
-        Assert.Equal("another cluster", selector.AllExcludedReason);
+        Assert.Equal("another cluster", selector.AllMembersExcludedReason);
         Assert.Null(selector.SelectNext(TimeSpan.Zero));
     }
 
@@ -124,7 +124,7 @@ public sealed class MemberSelectorTests
         var selector = new MemberSelector(random, MaxBackoff);
         foreach (var port in new[] { 1, 2, 3 })
         {
-            selector.Add(new Uri($"http://a:{port}"));
+            selector.AddMember(new Uri($"http://a:{port}"));
         }
 
         return selector;
@@ -134,7 +134,7 @@ public sealed class MemberSelectorTests
     {
         var selector = new MemberSelector(random, MaxBackoff);
         var address = new Uri("http://a:1");
-        selector.Add(address);
+        selector.AddMember(address);
         return
         [
             .. Enumerable

@@ -10,16 +10,16 @@ public sealed class ResourceLeakTests
     {
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var orders = harness.Client.GetSequence("orders");
-        await RunFailingCallsAsync(harness, orders, rounds: 20);
+        await RunCallsWithInjectedFailuresAsync(harness, orders, rounds: 20);
         var growthBytes = long.MaxValue;
         for (var attempt = 0; attempt < 5 && growthBytes >= 1_000_000; attempt++)
         {
-            var before = MeasureMemory(); // Other tests of the process use memory, too, but not always more and more.
-            await RunFailingCallsAsync(harness, orders, rounds: 50);
-            growthBytes = MeasureMemory() - before;
+            var before = CollectGarbageAndMeasureHeap(); // Other tests of the process use memory, too, but not always more and more.
+            await RunCallsWithInjectedFailuresAsync(harness, orders, rounds: 50);
+            growthBytes = CollectGarbageAndMeasureHeap() - before;
         }
 
-        await Wait.UntilAsync(() => harness.Members.Sum(member => member.OpenStreamCount) == 1);
+        await Wait.UntilTrueAsync(() => harness.FakeMembers.Sum(member => member.OpenStreamCount) == 1);
         Assert.Equal(1, harness.Cluster.OpenSessionCount);
         Assert.True(growthBytes < 1_000_000, $"{growthBytes} bytes more than before."); // 1000 calls of which each leaves a kilobyte behind are more.
     }
@@ -31,14 +31,14 @@ public sealed class ResourceLeakTests
         for (var i = 0; i < 20; i++)
         {
             await using var client = ClientHarness.CreateClient(
-                ClientHarness.CreateOptions(members: harness.Members[0])
+                ClientHarness.CreateClientOptions(members: harness.FakeMembers[0])
             );
             await client.GetSequence("orders").NextAsync();
         }
 
         Assert.Equal(0, harness.Cluster.OpenSessionCount);
-        await Wait.UntilAsync(() =>
-            harness.Members[0].OpenStreamCount == 0 && harness.Members[0].OpenConnectionCount == 0
+        await Wait.UntilTrueAsync(() =>
+            harness.FakeMembers[0].OpenStreamCount == 0 && harness.FakeMembers[0].OpenConnectionCount == 0
         );
     }
 
@@ -46,10 +46,10 @@ public sealed class ResourceLeakTests
     public async Task Canceled_reads_and_writes_leak_no_calls_or_connections()
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var orders = harness.Client.GetSequence("orders");
         await orders.CreateAsync();
-        member.BeforeUnaryCall = method =>
+        member.BeforeUnaryCallHook = method =>
             method is "Get" or "List" ? new TaskCompletionSource().Task : Task.CompletedTask;
         for (var round = 0; round < 50; round++)
         {
@@ -72,18 +72,18 @@ public sealed class ResourceLeakTests
             Assert.All([calls[0], calls[2]], call => Assert.True(call.IsCanceled));
         }
 
-        await Wait.UntilAsync(() =>
-            IsIdle(harness.Client)
+        await Wait.UntilTrueAsync(() =>
+            HasNoStreamsOrPendingRequests(harness.Client)
             && (member.OpenStreamCount, member.ActiveUnaryCallCount, member.OpenConnectionCount) == (0, 0, 1)
         );
-        Assert.Equal(1, member.TotalConnectionCount);
+        Assert.Equal(1, member.TotalAcceptedConnectionCount);
     }
 
     [Fact]
     public async Task Calls_to_a_stopped_cluster_leave_no_pending_requests()
     {
         await using var harness = await ClientHarness.StartAsync(members: 2, timeout: ClientHarness.ShortTimeout);
-        Array.ForEach([.. harness.Members], member => member.StopAsync().GetAwaiter().GetResult());
+        Array.ForEach([.. harness.FakeMembers], member => member.StopAsync().GetAwaiter().GetResult());
         var orders = harness.Client.GetSequence("orders");
         Task[] calls =
         [
@@ -97,14 +97,14 @@ public sealed class ResourceLeakTests
             await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
         }
 
-        await Wait.UntilAsync(() => IsIdle(harness.Client));
+        await Wait.UntilTrueAsync(() => HasNoStreamsOrPendingRequests(harness.Client));
     }
 
     [Fact]
     public async Task Cluster_ID_mismatch_leaks_no_requests_or_connections()
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
-        var options = ClientHarness.CreateOptions(members: member);
+        var options = ClientHarness.CreateClientOptions(members: member);
         options.ClusterId = Guid.NewGuid();
         await using var client = ClientHarness.CreateClient(options);
         var orders = client.GetSequence("orders");
@@ -114,11 +114,11 @@ public sealed class ResourceLeakTests
             await Assert.ThrowsAsync<OrdoRejectedException>(() => orders.GetAsync());
         }
 
-        await Wait.UntilAsync(() => IsIdle(client) && member.OpenConnectionCount == 0);
-        Assert.Equal(1, member.TotalConnectionCount);
+        await Wait.UntilTrueAsync(() => HasNoStreamsOrPendingRequests(client) && member.OpenConnectionCount == 0);
+        Assert.Equal(1, member.TotalAcceptedConnectionCount);
     }
 
-    private static bool IsIdle(OrdoClient client) =>
+    private static bool HasNoStreamsOrPendingRequests(OrdoClient client) =>
         (client.StreamPool.RunningStreamCount, client.StreamPool.PendingRequestCount) == (0, 0);
 
     private static async Task ListSequencesAsync(OrdoClient client, CancellationToken cancellation)
@@ -129,17 +129,17 @@ public sealed class ResourceLeakTests
         }
     }
 
-    private static async Task RunFailingCallsAsync(ClientHarness harness, ISequence orders, int rounds)
+    private static async Task RunCallsWithInjectedFailuresAsync(ClientHarness harness, ISequence orders, int rounds)
     {
         for (var round = 0; round < rounds; round++)
         {
             var failures = 0;
-            foreach (var member in harness.Members)
+            foreach (var member in harness.FakeMembers)
             {
-                member.RequestBehaviorSelector = item =>
+                member.NextIdHandlingSelector = item =>
                     item.Number % 5 == 0 && Interlocked.Increment(ref failures) <= 2
-                        ? RequestBehavior.ApplyAndDisconnect
-                        : RequestBehavior.Apply;
+                        ? NextIdRequestHandling.ApplyAndDisconnect
+                        : NextIdRequestHandling.Apply;
             }
 
             using var cancellationSource = new CancellationTokenSource();
@@ -152,7 +152,7 @@ public sealed class ResourceLeakTests
         }
     }
 
-    private static long MeasureMemory()
+    private static long CollectGarbageAndMeasureHeap()
     {
         GC.Collect();
         GC.WaitForPendingFinalizers();

@@ -13,7 +13,7 @@ public sealed class UntrustedMemberTests
     {
         await using var first = await FakeMember.StartAsync(new FakeCluster());
         await using var second = await FakeMember.StartAsync(new FakeCluster());
-        await using var client = ClientHarness.CreateClient(CreateTlsOptions(first, second));
+        await using var client = ClientHarness.CreateClient(CreateOptionsWithHttpsEndpoints(first, second));
         Assert.StartsWith(
             "No member is trusted: ",
             (
@@ -42,7 +42,7 @@ public sealed class UntrustedMemberTests
     {
         await using var first = await FakeMember.StartAsync(new FakeCluster());
         await using var second = await FakeMember.StartAsync(new FakeCluster());
-        var options = CreateTlsOptions(first);
+        var options = CreateOptionsWithHttpsEndpoints(first);
         options.Endpoints.Add(second.Address);
         await using var client = ClientHarness.CreateClient(options);
         for (var call = 1; call <= 10; call++)
@@ -53,9 +53,9 @@ public sealed class UntrustedMemberTests
     }
 
     /// <summary>The members speak cleartext, which is no TLS that anybody trusts.</summary>
-    private static OrdoClientOptions CreateTlsOptions(params ReadOnlySpan<FakeMember> members)
+    private static OrdoClientOptions CreateOptionsWithHttpsEndpoints(params ReadOnlySpan<FakeMember> members)
     {
-        var options = ClientHarness.CreateOptions();
+        var options = ClientHarness.CreateClientOptions();
         foreach (var member in members)
         {
             options.Endpoints.Add($"https://127.0.0.1:{member.Port}");

@@ -10,15 +10,15 @@ internal sealed class AcceleratedClock : TimeProvider
 
     public override long TimestampFrequency => System.TimestampFrequency / SpeedFactor;
 
-    private long _advancedTicks;
+    private long _manuallyAdvancedTicks;
 
-    public override long GetTimestamp() => System.GetTimestamp() + Interlocked.Read(ref _advancedTicks);
+    public override long GetTimestamp() => System.GetTimestamp() + Interlocked.Read(ref _manuallyAdvancedTicks);
 
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + GetElapsedTime(0);
 
     /// <summary>Lets a span pass at once for whoever looks at the clock; timers run down as before.</summary>
     public void Advance(TimeSpan span) =>
-        Interlocked.Add(ref _advancedTicks, (long)(span.TotalSeconds * TimestampFrequency));
+        Interlocked.Add(ref _manuallyAdvancedTicks, (long)(span.TotalSeconds * TimestampFrequency));
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         new AcceleratedTimer(System.CreateTimer(callback, state, ScaleDelay(dueTime), ScaleDelay(period)));

@@ -6,13 +6,13 @@ internal sealed class ClientHarness : IAsyncDisposable
     private ClientHarness(FakeCluster cluster, IReadOnlyList<FakeMember> members, OrdoClientOptions options)
     {
         Cluster = cluster;
-        Members = members;
+        FakeMembers = members;
         Client = CreateClient(options, clock: Clock);
     }
 
     public FakeCluster Cluster { get; }
 
-    public IReadOnlyList<FakeMember> Members { get; }
+    public IReadOnlyList<FakeMember> FakeMembers { get; }
 
     public AcceleratedClock Clock { get; } = new();
 
@@ -47,14 +47,17 @@ internal sealed class ClientHarness : IAsyncDisposable
             started.Add(await FakeMember.StartAsync(cluster, id));
         }
 
-        var options = CreateOptions(timeout);
+        var options = CreateClientOptions(timeout);
         started.ForEach(member => options.Endpoints.Add(member.Address));
         configure?.Invoke(options);
         return new ClientHarness(cluster, started, options);
     }
 
     /// <summary>Options with which nothing happens because a machine is slow.</summary>
-    public static OrdoClientOptions CreateOptions(TimeSpan? timeout = null, params ReadOnlySpan<FakeMember> members)
+    public static OrdoClientOptions CreateClientOptions(
+        TimeSpan? timeout = null,
+        params ReadOnlySpan<FakeMember> members
+    )
     {
         var options = new OrdoClientOptions { Timeout = timeout ?? LongTimeout, StallTimeout = LongTimeout };
         foreach (var member in members)
@@ -90,7 +93,7 @@ internal sealed class ClientHarness : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Client.DisposeAsync();
-        foreach (var member in Members)
+        foreach (var member in FakeMembers)
         {
             await member.DisposeAsync();
         }

@@ -12,11 +12,11 @@ namespace Ordo.Client.Tests.Fakes;
 internal sealed class FakeCluster
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<string, Sequence> _sequences = [];
+    private readonly Dictionary<string, Sequence> _sequencesByName = [];
     private readonly Dictionary<ulong, Dictionary<ulong, NextItemReply>> _repliesBySessionId = [];
     private ulong _nextSessionId = 1;
 
-    public Guid Id { get; } = Guid.NewGuid();
+    public Guid ClusterId { get; } = Guid.NewGuid();
 
     /// <summary>Whether it was formed: before that it has no id.</summary>
     public bool IsBootstrapped { get; set; } = true;
@@ -65,7 +65,7 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            return _sequences.TryGetValue(name, out var sequence)
+            return _sequencesByName.TryGetValue(name, out var sequence)
                 ? ((sequence.Last - sequence.Start) / sequence.Step) + 1
                 : 0;
         }
@@ -96,7 +96,7 @@ internal sealed class FakeCluster
                 return responses[item.Number] = CreateErrorReply(item, StatusCode.NotFound, "sequence-not-found");
             }
 
-            sequence ??= _sequences[item.Name] = new Sequence
+            sequence ??= _sequencesByName[item.Name] = new Sequence
             {
                 Name = item.Name,
                 Start = 1,
@@ -117,7 +117,7 @@ internal sealed class FakeCluster
     }
 
     /// <summary>Does a write of a session, once.</summary>
-    public T ApplySessionWrite<T>(SessionRequest request, Func<T> write)
+    public T ApplyWriteOnceInSession<T>(SessionRequest request, Func<T> write)
     {
         lock (_lock)
         {
@@ -135,12 +135,12 @@ internal sealed class FakeCluster
     {
         lock (_lock)
         {
-            return _sequences.GetValueOrDefault(name);
+            return _sequencesByName.GetValueOrDefault(name);
         }
     }
 
     public Sequence CreateSequence(CreateRequest request) =>
-        _sequences[request.Name] = new Sequence
+        _sequencesByName[request.Name] = new Sequence
         {
             Name = request.Name,
             Start = request.Start,
@@ -151,7 +151,7 @@ internal sealed class FakeCluster
 
     public Sequence? SetKeyRetention(SetKeyRetentionRequest request)
     {
-        if (_sequences.TryGetValue(request.Name, out var sequence))
+        if (_sequencesByName.TryGetValue(request.Name, out var sequence))
         {
             sequence.KeyRetentionMs = request.KeyRetentionMs;
         }
@@ -159,7 +159,7 @@ internal sealed class FakeCluster
         return sequence;
     }
 
-    public bool RemoveSequence(string name) => _sequences.Remove(name);
+    public bool RemoveSequence(string name) => _sequencesByName.Remove(name);
 
     public IEnumerable<Sequence> ListSequences(string after)
     {
@@ -167,7 +167,7 @@ internal sealed class FakeCluster
         {
             return
             [
-                .. _sequences
+                .. _sequencesByName
                     .Values.Where(sequence => string.CompareOrdinal(sequence.Name, after) > 0)
                     .OrderBy(sequence => sequence.Name, StringComparer.Ordinal)
                     .Take(1000),

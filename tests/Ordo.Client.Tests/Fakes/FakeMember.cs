@@ -12,7 +12,7 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Tests.Fakes;
 
 /// <summary>What a member does with one item.</summary>
-internal enum RequestBehavior
+internal enum NextIdRequestHandling
 {
     /// <summary>Does it and answers.</summary>
     Apply,
@@ -37,17 +37,17 @@ internal enum RequestBehavior
 internal sealed class FakeMember : IAsyncDisposable
 {
     private readonly FakeCluster _cluster;
-    private readonly int _id;
+    private readonly int _memberId;
     private readonly ConcurrentDictionary<string, ConnectionContext> _openConnections = new();
     private WebApplication? _app;
-    private int _totalConnectionCount;
+    private int _totalAcceptedConnectionCount;
     private int _openStreamCount;
     private int _activeUnaryCallCount;
 
     private FakeMember(FakeCluster cluster, int id)
     {
         _cluster = cluster;
-        _id = id;
+        _memberId = id;
     }
 
     public FakeCluster Cluster => _cluster;
@@ -57,7 +57,8 @@ internal sealed class FakeMember : IAsyncDisposable
     public string Address => $"127.0.0.1:{Port}";
 
     /// <summary>What becomes of an item.</summary>
-    public Func<NextItem, RequestBehavior> RequestBehaviorSelector { get; set; } = _ => RequestBehavior.Apply;
+    public Func<NextItem, NextIdRequestHandling> NextIdHandlingSelector { get; set; } =
+        _ => NextIdRequestHandling.Apply;
 
     /// <summary>Fails calls with one answer; null does them.</summary>
     public Func<string, RpcException?> UnaryCallErrorSelector { get; set; } = _ => null;
@@ -65,10 +66,10 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>
     /// Answers an item in the test's own words, after it was treated; null for those of the treatment.
     /// </summary>
-    public Func<NextItem, NextItemReply?> ReplyOverride { get; set; } = _ => null;
+    public Func<NextItem, NextItemReply?> NextIdReplyOverride { get; set; } = _ => null;
 
     /// <summary>Lets calls wait, except for streams.</summary>
-    public Func<string, Task> BeforeUnaryCall { get; set; } = _ => Task.CompletedTask;
+    public Func<string, Task> BeforeUnaryCallHook { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Told of each call that came, except for streams.</summary>
     public Action<string> OnUnaryCallReceived { get; set; } = _ => { };
@@ -77,13 +78,13 @@ internal sealed class FakeMember : IAsyncDisposable
     public Action<NextItem> OnNextIdRequestReceived { get; set; } = _ => { };
 
     /// <summary>The items of each frame that came.</summary>
-    public List<int> RequestCountsPerFrame { get; } = [];
+    public List<int> RequestCountsPerReceivedFrame { get; } = [];
 
     /// <summary>Whether it tells of the other members.</summary>
     public bool AdvertisesPeers { get; set; } = true;
 
     /// <summary>Connections that were made to it.</summary>
-    public int TotalConnectionCount => Volatile.Read(ref _totalConnectionCount);
+    public int TotalAcceptedConnectionCount => Volatile.Read(ref _totalAcceptedConnectionCount);
 
     /// <summary>Connections that are open.</summary>
     public int OpenConnectionCount => _openConnections.Count;
@@ -95,12 +96,12 @@ internal sealed class FakeMember : IAsyncDisposable
     public int ActiveUnaryCallCount => Volatile.Read(ref _activeUnaryCallCount);
 
     public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
-            var member = new FakeMember(cluster, id) { Port = port ?? FreePorts.AllocateTcp() };
+            var member = new FakeMember(cluster, id) { Port = port ?? TestPortAllocator.AllocateTcp() };
             try
             {
-                await member.ListenAsync();
+                await member.StartGrpcServerAsync();
                 cluster.Members.Add(member);
                 return member;
             }
@@ -111,7 +112,7 @@ internal sealed class FakeMember : IAsyncDisposable
         });
 
     /// <summary>Listens, for the first time or again.</summary>
-    public async Task ListenAsync()
+    public async Task StartGrpcServerAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -121,7 +122,7 @@ internal sealed class FakeMember : IAsyncDisposable
                 listen.Use(next =>
                     async connection =>
                     {
-                        Interlocked.Increment(ref _totalConnectionCount);
+                        Interlocked.Increment(ref _totalAcceptedConnectionCount);
                         _openConnections.TryAdd(connection.ConnectionId, connection);
                         await next(connection);
                         _openConnections.TryRemove(connection.ConnectionId, out _);
@@ -178,7 +179,7 @@ internal sealed class FakeMember : IAsyncDisposable
         try
         {
             OnUnaryCallReceived(method);
-            await BeforeUnaryCall(method).WaitAsync(call.CancellationToken);
+            await BeforeUnaryCallHook(method).WaitAsync(call.CancellationToken);
             return UnaryCallErrorSelector(method) is { } failure ? throw failure : createReply();
         }
         finally
@@ -190,18 +191,18 @@ internal sealed class FakeMember : IAsyncDisposable
     private DescribeReply CreateDescribeReply() =>
         new()
         {
-            ResponderId = (uint)_id,
+            ResponderId = (uint)_memberId,
             Leader = 1,
             Term = 7,
-            ClusterId = _cluster.IsBootstrapped ? _cluster.Id.ToString() : "",
+            ClusterId = _cluster.IsBootstrapped ? _cluster.ClusterId.ToString() : "",
             Members =
             {
                 _cluster
                     .Members.Where(member => AdvertisesPeers || member == this)
                     .Select(member => new Member
                     {
-                        Id = (uint)member._id,
-                        Role = member._id == 1 ? "leader" : "follower",
+                        Id = (uint)member._memberId,
+                        Role = member._memberId == 1 ? "leader" : "follower",
                         Voter = true,
                         Address = member.Address,
                     }),
@@ -221,9 +222,9 @@ internal sealed class FakeMember : IAsyncDisposable
             {
                 var frame = requests.Current;
                 var replyFrame = new NextReplyFrame();
-                lock (RequestCountsPerFrame)
+                lock (RequestCountsPerReceivedFrame)
                 {
-                    RequestCountsPerFrame.Add(frame.Items.Count);
+                    RequestCountsPerReceivedFrame.Add(frame.Items.Count);
                 }
 
                 foreach (var item in frame.Items)
@@ -245,26 +246,26 @@ internal sealed class FakeMember : IAsyncDisposable
 
     private NextItemReply? HandleNextIdRequest(NextFrame frame, NextItem item, ServerCallContext call)
     {
-        var behavior = RequestBehaviorSelector(item);
-        var reply = behavior is RequestBehavior.Drop or RequestBehavior.ReplyUnavailable
+        var behavior = NextIdHandlingSelector(item);
+        var reply = behavior is NextIdRequestHandling.Drop or NextIdRequestHandling.ReplyUnavailable
             ? null
             : _cluster.ApplyNextIdRequest(frame.SessionId, frame.LowestPending, item);
-        if (behavior == RequestBehavior.ApplyAndDisconnect)
+        if (behavior == NextIdRequestHandling.ApplyAndDisconnect)
         {
             call.GetHttpContext().Abort();
         }
 
         OnNextIdRequestReceived(item);
-        return ReplyOverride(item)
+        return NextIdReplyOverride(item)
             ?? behavior switch
             {
-                RequestBehavior.Apply => reply,
-                RequestBehavior.ReplyUnavailable => FakeCluster.CreateErrorReply(
+                NextIdRequestHandling.Apply => reply,
+                NextIdRequestHandling.ReplyUnavailable => FakeCluster.CreateErrorReply(
                     item,
                     StatusCode.Unavailable,
                     "unavailable"
                 ),
-                RequestBehavior.ApplyAndReplyOutcomeUnknown => FakeCluster.CreateErrorReply(
+                NextIdRequestHandling.ApplyAndReplyOutcomeUnknown => FakeCluster.CreateErrorReply(
                     item,
                     StatusCode.DeadlineExceeded,
                     "outcome-unknown"
@@ -295,18 +296,18 @@ internal sealed class FakeMember : IAsyncDisposable
 
         public override Task<Sequence> Create(CreateRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
-                _cluster.ApplySessionWrite(request.Session, () => _cluster.CreateSequence(request))
+                _cluster.ApplyWriteOnceInSession(request.Session, () => _cluster.CreateSequence(request))
             );
 
         public override Task<Sequence> SetKeyRetention(SetKeyRetentionRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
-                _cluster.ApplySessionWrite(request.Session, () => _cluster.SetKeyRetention(request))
+                _cluster.ApplyWriteOnceInSession(request.Session, () => _cluster.SetKeyRetention(request))
                 ?? throw CreateNotFoundException()
             );
 
         public override Task<RemoveReply> Remove(RemoveRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>
-                _cluster.ApplySessionWrite(request.Session, () =>
+                _cluster.ApplyWriteOnceInSession(request.Session, () =>
                     _cluster.RemoveSequence(request.Name) ? new RemoveReply() : throw CreateNotFoundException()
                 )
             );

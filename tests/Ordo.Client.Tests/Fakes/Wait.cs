@@ -10,7 +10,7 @@ internal static class Wait
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Waits until it is so, half a minute at most.</summary>
-    public static async Task UntilAsync(Func<bool> condition)
+    public static async Task UntilTrueAsync(Func<bool> condition)
     {
         using var timeout = new CancellationTokenSource(DefaultTimeout);
         using var timer = new PeriodicTimer(PollInterval);

@@ -18,7 +18,7 @@ public sealed class DependencyInjectionTests
         await using var harness = await ClientHarness.StartAsync();
         using var host = BuildHost(
             services => services.AddOrdoClient(),
-            ("Ordo:Endpoints:0", harness.Members[0].Address),
+            ("Ordo:Endpoints:0", harness.FakeMembers[0].Address),
             ("Ordo:Timeout", "00:01:00")
         );
         await host.StartAsync(TestContext.Current.CancellationToken);
@@ -40,8 +40,8 @@ public sealed class DependencyInjectionTests
             services =>
                 services
                     .AddKeyedOrdoClient("eu")
-                    .AddKeyedOrdoClient("us", options => options.Endpoints.Add(us.Members[0].Address)),
-            ("Ordo:eu:Endpoints:0", eu.Members[0].Address)
+                    .AddKeyedOrdoClient("us", options => options.Endpoints.Add(us.FakeMembers[0].Address)),
+            ("Ordo:eu:Endpoints:0", eu.FakeMembers[0].Address)
         );
         await host.StartAsync(TestContext.Current.CancellationToken);
         await host.Services.GetRequiredKeyedService<IOrdoClient>("eu").GetSequence("orders").NextAsync(3);
@@ -84,14 +84,14 @@ public sealed class DependencyInjectionTests
                 services.AddOrdoClient(options => options.Timeout = options.ConnectTimeout = TimeSpan.FromMinutes(1));
                 services.AddHealthChecks().AddOrdo();
             },
-            ("Ordo:Endpoints:0", harness.Members[0].Address)
+            ("Ordo:Endpoints:0", harness.FakeMembers[0].Address)
         );
         var healthy = await host
             .Services.GetRequiredService<HealthCheckService>()
             .CheckHealthAsync(TestContext.Current.CancellationToken);
         Assert.Equal(HealthStatus.Healthy, healthy.Status);
         Assert.Equal("Member 1 answers; member 1 leads.", healthy.Entries["ordo"].Description);
-        await harness.Members[0].StopAsync();
+        await harness.FakeMembers[0].StopAsync();
         var unhealthy = await host
             .Services.GetRequiredService<HealthCheckService>()
             .CheckHealthAsync(TestContext.Current.CancellationToken);

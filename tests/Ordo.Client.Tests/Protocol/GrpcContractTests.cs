@@ -26,11 +26,11 @@ public sealed class GrpcContractTests
                 "OpenSession",
                 "CloseSession",
             ],
-            SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethod)
+            SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal(
             ["Describe", "TransferLeader", "ChangeMembers"],
-            ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethod)
+            ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal("ordo.v1", SequencesReflection.Descriptor.Package);
     }
@@ -90,7 +90,7 @@ public sealed class GrpcContractTests
         }
     }
 
-    private static string FormatMethod(MethodDescriptor method) =>
+    private static string FormatMethodNameWithStreaming(MethodDescriptor method) =>
         (
             method.Name
             + (method.IsClientStreaming || method.IsServerStreaming ? " " : "")

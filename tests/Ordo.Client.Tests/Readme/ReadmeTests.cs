@@ -15,7 +15,7 @@ public sealed partial class ReadmeTests
     /// </summary>
     private const int RegexTimeoutMs = 60_000;
 
-    private static readonly string Readme = File.ReadAllText(
+    private static readonly string ReadmeText = File.ReadAllText(
         Path.Combine(Repository.Root, "src", "Ordo.Client", "README.md")
     );
 
@@ -25,8 +25,8 @@ public sealed partial class ReadmeTests
         var source = File.ReadAllText(
             Path.Combine(Repository.Root, "tests", "Ordo.Client.Tests", "Readme", "ReadmeSamples.cs")
         );
-        var compiled = RegionRegex().Matches(source).Select(region => Dedent(region.Groups["code"].Value));
-        var documented = CodeBlockRegex().Matches(Readme).Select(block => block.Groups["code"].Value);
+        var compiled = CSharpRegionRegex().Matches(source).Select(region => Dedent(region.Groups["code"].Value));
+        var documented = CodeBlockRegex().Matches(ReadmeText).Select(block => block.Groups["code"].Value);
         Assert.Equal(compiled, documented);
     }
 
@@ -36,9 +36,9 @@ public sealed partial class ReadmeTests
         var defaults = new OrdoClientOptions();
         var options = typeof(OrdoClientOptions)
             .GetProperties()
-            .Select(option => (option.Name, FormatDefault(option.GetValue(defaults))));
-        var table = OptionRowRegex()
-            .Matches(Readme)
+            .Select(option => (option.Name, FormatOptionDefaultValue(option.GetValue(defaults))));
+        var table = OptionsTableRowRegex()
+            .Matches(ReadmeText)
             .Select(row => (row.Groups["name"].Value, row.Groups["value"].Value));
         Assert.Equal(options, table);
     }
@@ -50,7 +50,7 @@ public sealed partial class ReadmeTests
             .Assembly.GetExportedTypes()
             .Where(type => type.IsAssignableTo(typeof(Exception)) && !type.IsAbstract);
         Assert.All(exceptions, exception =>
-            Assert.Contains($"| `{exception.Name}` |", Readme, StringComparison.Ordinal)
+            Assert.Contains($"| `{exception.Name}` |", ReadmeText, StringComparison.Ordinal)
         );
     }
 
@@ -78,7 +78,7 @@ public sealed partial class ReadmeTests
         Assert.Equal(13, await orders.NextAsync(TestContext.Current.CancellationToken));
     }
 
-    private static string FormatDefault(object? value) =>
+    private static string FormatOptionDefaultValue(object? value) =>
         value switch
         {
             TimeSpan time => $"{time.TotalSeconds} s",
@@ -98,7 +98,7 @@ public sealed partial class ReadmeTests
         RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture,
         RegexTimeoutMs
     )]
-    private static partial Regex RegionRegex();
+    private static partial Regex CSharpRegionRegex();
 
     [GeneratedRegex(
         @"^```csharp\n(?<code>.*?)^```$",
@@ -112,5 +112,5 @@ public sealed partial class ReadmeTests
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         RegexTimeoutMs
     )]
-    private static partial Regex OptionRowRegex();
+    private static partial Regex OptionsTableRowRegex();
 }

@@ -16,12 +16,12 @@ public sealed class CheckpointSchedulerTests
         var message = new TopicMessage(Offset: 1, Data: default, ContentType: "", Timestamp: default, TopicId: 1);
 
         ((FakeTopic)topic).SaveCheckpointResult = Task.FromException(new OrdoRejectedException(reason, "Rejected."));
-        await scheduler.SaveCheckpointAsync(message, () => [], cancellation);
-        Assert.Equal(isFailure, scheduler.LastFailure is not null);
+        await scheduler.SaveUnlessNewerCheckpointExistsAsync(message, () => [], cancellation);
+        Assert.Equal(isFailure, scheduler.LastSaveFailure is not null);
 
         ((FakeTopic)topic).SaveCheckpointResult = Task.CompletedTask;
-        await scheduler.SaveCheckpointAsync(message, () => [], cancellation);
-        Assert.Null(scheduler.LastFailure);
+        await scheduler.SaveUnlessNewerCheckpointExistsAsync(message, () => [], cancellation);
+        Assert.Null(scheduler.LastSaveFailure);
     }
 
     /// <summary>A topic whose checkpoints end with a given outcome.</summary>

@@ -9,7 +9,7 @@ public sealed class CancellationTests
     public async Task Canceling_before_send_throws_a_plain_cancellation()
     {
         await using var harness = await ClientHarness.StartAsync();
-        await harness.Members[0].StopAsync();
+        await harness.FakeMembers[0].StopAsync();
         using var cancellationSource = new CancellationTokenSource();
         var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
         await cancellationSource.CancelAsync();
@@ -28,8 +28,8 @@ public sealed class CancellationTests
             options.StallTimeout = ClientHarness.ShortStallTimeout
         );
         var received = new TaskCompletionSource();
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
-        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
+        harness.FakeMembers[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         using var cancellationSource = new CancellationTokenSource();
         var orders = harness.Client.GetSequence("orders");
         var call = orders.NextAsync(3, cancellationSource.Token).AsTask();
@@ -38,7 +38,7 @@ public sealed class CancellationTests
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => call);
         Assert.Equal(cancellationSource.Token, canceled.CancellationToken);
         Assert.False(canceled.Outcome.IsCompleted);
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Apply;
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         var outcome = await canceled.Outcome;
         Assert.Equal((1, 3), (outcome.First, outcome.Last));
         Assert.Equal(4, await orders.NextAsync().AsTask());
@@ -49,8 +49,8 @@ public sealed class CancellationTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var received = new TaskCompletionSource();
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Drop;
-        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
+        harness.FakeMembers[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         using var cancellationSource = new CancellationTokenSource();
         var call = harness.Client.GetSequence("orders").NextAsync(cancellationSource.Token).AsTask();
         await received.Task.WaitAsync(Wait.DefaultTimeout);
@@ -69,7 +69,7 @@ public sealed class CancellationTests
         var reportedIds = new List<long>();
         var (canceledAfterSend, canceledBeforeSend) = (0, 0);
         var connectGate = new TaskCompletionSource();
-        Array.ForEach([.. harness.Members], member => member.BeforeUnaryCall = _ => connectGate.Task);
+        Array.ForEach([.. harness.FakeMembers], member => member.BeforeUnaryCallHook = _ => connectGate.Task);
         for (var round = 0; round < 40; round++)
         {
             using var cancellationSource = new CancellationTokenSource();
@@ -77,7 +77,7 @@ public sealed class CancellationTests
             if (round == 1)
             {
                 // Cancel when every call observes the token, and an item is done but not yet answered.
-                foreach (var member in harness.Members)
+                foreach (var member in harness.FakeMembers)
                 {
                     member.OnNextIdRequestReceived = _ =>
                     {
@@ -120,7 +120,7 @@ public sealed class CancellationTests
                 }
             }
 
-            Array.ForEach([.. harness.Members], member => member.OnNextIdRequestReceived = _ => { });
+            Array.ForEach([.. harness.FakeMembers], member => member.OnNextIdRequestReceived = _ => { });
         }
 
         Assert.True(
@@ -137,7 +137,7 @@ public sealed class CancellationTests
     public async Task Waiting_reads_and_writes_can_be_canceled()
     {
         await using var harness = await ClientHarness.StartAsync();
-        await harness.Members[0].StopAsync();
+        await harness.FakeMembers[0].StopAsync();
         using var cancellationSource = new CancellationTokenSource();
         var orders = harness.Client.GetSequence("orders");
         Task[] calls =

@@ -38,7 +38,7 @@ public sealed class ClientDisposalTests
     [Fact]
     public async Task Already_canceled_token_returns_a_canceled_task()
     {
-        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions());
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions());
         var token = new CancellationToken(canceled: true);
         var call = client.GetSequence("orders").NextAsync(token);
         var canceled = await Assert.ThrowsAnyAsync<OperationCanceledException>(async () => await call);
@@ -49,11 +49,11 @@ public sealed class ClientDisposalTests
     public async Task Disposal_fails_in_flight_reads_and_writes()
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var received = new CountdownEvent(2);
         var bothReceived = new TaskCompletionSource();
         var gate = new TaskCompletionSource();
-        member.BeforeUnaryCall = method => method is "Get" or "Create" ? gate.Task : Task.CompletedTask;
+        member.BeforeUnaryCallHook = method => method is "Get" or "Create" ? gate.Task : Task.CompletedTask;
         member.OnUnaryCallReceived = method =>
         {
             if (method is "Get" or "Create" && received.Signal())
@@ -71,7 +71,7 @@ public sealed class ClientDisposalTests
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => write.WaitAsync(WaitTimeout));
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => queuedWrite.WaitAsync(WaitTimeout));
         gate.SetResult();
-        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+        await Wait.UntilTrueAsync(() => member.OpenConnectionCount == 0);
     }
 
     [Fact]
@@ -83,7 +83,7 @@ public sealed class ClientDisposalTests
         {
             var received = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             member.OnUnaryCallReceived = _ => received.TrySetResult();
-            var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+            var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
             var call = client.GetSequence("orders").NextAsync().AsTask();
             await received.Task;
             for (var spin = random.Next(1000); spin > 0; spin--)
@@ -100,7 +100,7 @@ public sealed class ClientDisposalTests
             Assert.True(call.IsCompleted);
         }
 
-        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+        await Wait.UntilTrueAsync(() => member.OpenConnectionCount == 0);
     }
 
     [Fact]
@@ -110,8 +110,8 @@ public sealed class ClientDisposalTests
         var received = new TaskCompletionSource();
         member.OnUnaryCallReceived = _ => received.TrySetResult();
         var gate = new TaskCompletionSource();
-        member.BeforeUnaryCall = _ => gate.Task;
-        var options = ClientHarness.CreateOptions(members: member);
+        member.BeforeUnaryCallHook = _ => gate.Task;
+        var options = ClientHarness.CreateClientOptions(members: member);
         var client = new OrdoClient(
             ClientSettings.FromOptions(options, TimeProvider.System, new ThreadSafeRandom(TestSeed.Get()))
         );
@@ -122,14 +122,14 @@ public sealed class ClientDisposalTests
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
         gate.SetResult();
-        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+        await Wait.UntilTrueAsync(() => member.OpenConnectionCount == 0);
     }
 
     [Fact]
     public async Task Synchronous_container_disposal_disposes_the_client()
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         IOrdoClient client;
         var received = new TaskCompletionSource();
         Task<long> call;
@@ -141,7 +141,7 @@ public sealed class ClientDisposalTests
         {
             client = provider.GetRequiredService<IOrdoClient>();
             Assert.Equal(1, await client.GetSequence("orders").NextAsync());
-            member.RequestBehaviorSelector = _ => RequestBehavior.Drop;
+            member.NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
             member.OnNextIdRequestReceived = _ => received.TrySetResult();
             call = client.GetSequence("orders").NextAsync().AsTask();
             await received.Task;
@@ -149,7 +149,7 @@ public sealed class ClientDisposalTests
 
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await client.GetSequence("orders").NextAsync());
-        await Wait.UntilAsync(() => member.OpenConnectionCount == 0);
+        await Wait.UntilTrueAsync(() => member.OpenConnectionCount == 0);
         await client.DisposeAsync();
     }
 }

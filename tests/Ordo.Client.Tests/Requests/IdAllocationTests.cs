@@ -27,15 +27,15 @@ public sealed class IdAllocationTests
         // All of them wait for the first connection.
         var ids = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => orders.NextAsync().AsTask()).ToList());
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
-        Assert.Equal(1, harness.Members.Sum(member => member.TotalConnectionCount));
-        Assert.True(harness.Members.Sum(member => member.RequestCountsPerFrame.Count) < 500);
+        Assert.Equal(1, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
+        Assert.True(harness.FakeMembers.Sum(member => member.RequestCountsPerReceivedFrame.Count) < 500);
     }
 
     [Fact]
     public async Task Opens_more_sessions_when_the_request_window_is_full()
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var receivedCount = 0;
         var allReceived = new TaskCompletionSource();
         var orders = harness.Client.GetSequence("orders");
@@ -46,11 +46,11 @@ public sealed class IdAllocationTests
                 allReceived.SetResult();
             }
         };
-        member.RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
         await allReceived.Task; // Nothing makes the client send anything twice.
         Assert.Equal(3, harness.Cluster.OpenSessionCount);
-        member.RequestBehaviorSelector = _ => RequestBehavior.Apply;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         member.AbortConnections();
         Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
         Assert.Equal(3000, harness.Cluster.GetIssuedIdCount("orders"));
@@ -65,15 +65,15 @@ public sealed class IdAllocationTests
         await orders.CreateAsync(start: 5);
         Assert.Equal(2, harness.Cluster.OpenSessionCount);
         var received = new TaskCompletionSource();
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Drop;
-        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
+        harness.FakeMembers[0].OnNextIdRequestReceived = _ => received.TrySetResult();
         var call = orders.NextAsync().AsTask();
         await received.Task;
         await harness.Client.DisposeAsync();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
         await Assert.ThrowsAsync<ObjectDisposedException>(async () => await orders.NextAsync());
         Assert.Equal(0, harness.Cluster.OpenSessionCount);
-        await Wait.UntilAsync(() => harness.Members[0] is { OpenStreamCount: 0, OpenConnectionCount: 0 });
+        await Wait.UntilTrueAsync(() => harness.FakeMembers[0] is { OpenStreamCount: 0, OpenConnectionCount: 0 });
     }
 
     [Theory]
@@ -132,7 +132,7 @@ public sealed class IdAllocationTests
     public async Task Removed_sequence_is_rejected_with_SequenceRemoved()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].ReplyOverride = item =>
+        harness.FakeMembers[0].NextIdReplyOverride = item =>
             FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "sequence-removed");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("gone").NextAsync()

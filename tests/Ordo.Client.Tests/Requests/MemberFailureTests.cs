@@ -8,21 +8,23 @@ namespace Ordo.Client.Tests.Requests;
 public sealed class MemberFailureTests
 {
     [Theory]
-    [InlineData(RequestBehavior.ApplyAndDisconnect)]
-    [InlineData(RequestBehavior.ApplyAndReplyOutcomeUnknown)]
-    [InlineData(RequestBehavior.ApplyWithoutReply)]
-    [InlineData(RequestBehavior.ReplyUnavailable)]
-    [InlineData(RequestBehavior.Drop)]
-    internal async Task Unresolved_requests_are_retried_and_applied_once(RequestBehavior behavior)
+    [InlineData(NextIdRequestHandling.ApplyAndDisconnect)]
+    [InlineData(NextIdRequestHandling.ApplyAndReplyOutcomeUnknown)]
+    [InlineData(NextIdRequestHandling.ApplyWithoutReply)]
+    [InlineData(NextIdRequestHandling.ReplyUnavailable)]
+    [InlineData(NextIdRequestHandling.Drop)]
+    internal async Task Unresolved_requests_are_retried_and_applied_once(NextIdRequestHandling behavior)
     {
         await using var harness = await ClientHarness.StartAsync(members: 2, options =>
             options.StallTimeout = ClientHarness.ShortStallTimeout
         );
         var failures = 0;
-        foreach (var member in harness.Members)
+        foreach (var member in harness.FakeMembers)
         {
-            member.RequestBehaviorSelector = item =>
-                item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10 ? behavior : RequestBehavior.Apply;
+            member.NextIdHandlingSelector = item =>
+                item.Number % 7 == 3 && Interlocked.Increment(ref failures) <= 10
+                    ? behavior
+                    : NextIdRequestHandling.Apply;
         }
 
         var orders = harness.Client.GetSequence("orders");
@@ -37,20 +39,20 @@ public sealed class MemberFailureTests
         await using var harness = await ClientHarness.StartAsync(members: 3, options => options.Endpoints.RemoveAt(2));
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        await harness.Members[0].StopAsync();
-        await harness.Members[1].StopAsync();
+        await harness.FakeMembers[0].StopAsync();
+        await harness.FakeMembers[1].StopAsync();
         Assert.Equal(2, await orders.NextAsync().AsTask());
-        Assert.Equal(1, harness.Members[2].TotalConnectionCount);
+        Assert.Equal(1, harness.FakeMembers[2].TotalAcceptedConnectionCount);
     }
 
     [Fact]
     public async Task Calls_fail_as_unavailable_when_no_member_is_reachable()
     {
         await using var harness = await ClientHarness.StartAsync(timeout: ClientHarness.ShortTimeout);
-        await harness.Members[0].StopAsync();
+        await harness.FakeMembers[0].StopAsync();
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
         var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
-        Assert.Contains(harness.Members[0].Address, failure.Message, StringComparison.Ordinal);
+        Assert.Contains(harness.FakeMembers[0].Address, failure.Message, StringComparison.Ordinal);
         var read = harness.Client.DescribeClusterAsync(TestContext.Current.CancellationToken);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
     }
@@ -59,9 +61,9 @@ public sealed class MemberFailureTests
     public async Task Sent_request_that_times_out_has_an_unknown_outcome()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
-        await Wait.UntilAsync(() => harness.Cluster.GetIssuedIdCount("orders") == 1);
+        await Wait.UntilTrueAsync(() => harness.Cluster.GetIssuedIdCount("orders") == 1);
         harness.Clock.Advance(ClientHarness.LongTimeout);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
         Assert.Equal(1, harness.Cluster.GetIssuedIdCount("orders"));
@@ -73,11 +75,11 @@ public sealed class MemberFailureTests
         var (random, clock, rejections) = (new ThreadSafeRandom(1), new AcceleratedClock(), 0);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(
-            ClientHarness.CreateOptions(members: member),
+            ClientHarness.CreateClientOptions(members: member),
             random,
             clock
         );
-        member.RequestBehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.ReplyUnavailable;
 
         // The client draws its backoff after a rejection, so no attempt is in flight when the deadline passes.
         random.OnNextDouble = () =>
@@ -92,11 +94,11 @@ public sealed class MemberFailureTests
     {
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var rejections = 0;
-        foreach (var member in harness.Members)
+        foreach (var member in harness.FakeMembers)
         {
-            member.RequestBehaviorSelector = item =>
-                IsPublishItem(item) ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
-            member.ReplyOverride = item =>
+            member.NextIdHandlingSelector = item =>
+                IsPublishItem(item) ? NextIdRequestHandling.ReplyUnavailable : NextIdRequestHandling.Apply;
+            member.NextIdReplyOverride = item =>
                 IsPublishItem(item) && Interlocked.Increment(ref rejections) <= 3
                     ? FakeCluster.CreateErrorReply(item, StatusCode.InvalidArgument, "invalid")
                 : IsPublishItem(item)
@@ -138,15 +140,15 @@ public sealed class MemberFailureTests
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        foreach (var member in harness.Members)
+        foreach (var member in harness.FakeMembers)
         {
-            member.RequestBehaviorSelector = _ => RequestBehavior.ApplyAndDisconnect;
+            member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyAndDisconnect;
             member.OnNextIdRequestReceived = _ =>
             {
                 harness.Cluster.EndAllSessions();
-                foreach (var clusterMember in harness.Members)
+                foreach (var clusterMember in harness.FakeMembers)
                 {
-                    clusterMember.RequestBehaviorSelector = _ => RequestBehavior.Apply;
+                    clusterMember.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
                 }
             };
         }
@@ -162,7 +164,7 @@ public sealed class MemberFailureTests
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var orders = harness.Client.GetSequence("orders");
         var failures = 0;
-        foreach (var member in harness.Members)
+        foreach (var member in harness.FakeMembers)
         {
             member.UnaryCallErrorSelector = method =>
                 method is "Create" or "SetKeyRetention" or "Remove" or "Get"
@@ -187,10 +189,10 @@ public sealed class MemberFailureTests
         await using var harness = await ClientHarness.StartAsync(members: 3);
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        var member = harness.Members.Single(candidate => candidate.OpenStreamCount == 1);
+        var member = harness.FakeMembers.Single(candidate => candidate.OpenStreamCount == 1);
         member.UnaryCallErrorSelector = method =>
             method == "Describe" ? null : FakeCluster.CreateRpcException(StatusCode.Unavailable, "unavailable");
-        member.RequestBehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.ReplyUnavailable;
         Assert.Equal(1, (await orders.GetAsync())!.LastId);
         Assert.Equal(2, await orders.NextAsync());
         await orders.RemoveAsync();
@@ -202,8 +204,8 @@ public sealed class MemberFailureTests
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var orders = harness.Client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        harness.Members.Single(candidate => candidate.OpenStreamCount == 1).RequestBehaviorSelector = _ =>
-            RequestBehavior.ReplyUnavailable;
+        harness.FakeMembers.Single(candidate => candidate.OpenStreamCount == 1).NextIdHandlingSelector = _ =>
+            NextIdRequestHandling.ReplyUnavailable;
         Assert.Equal(2, await orders.NextAsync());
     }
 

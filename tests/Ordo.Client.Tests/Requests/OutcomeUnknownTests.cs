@@ -14,16 +14,16 @@ public sealed class OutcomeUnknownTests
     public async Task Quota_error_on_a_retry_does_not_reject_an_applied_request(string reason)
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var attempts = 0;
-        member.RequestBehaviorSelector = _ =>
+        member.NextIdHandlingSelector = _ =>
             Interlocked.Increment(ref attempts) switch
             {
-                1 => RequestBehavior.ApplyAndDisconnect,
-                2 => RequestBehavior.Drop,
-                _ => RequestBehavior.Apply,
+                1 => NextIdRequestHandling.ApplyAndDisconnect,
+                2 => NextIdRequestHandling.Drop,
+                _ => NextIdRequestHandling.Apply,
             };
-        member.ReplyOverride = item =>
+        member.NextIdReplyOverride = item =>
             Volatile.Read(ref attempts) == 2
                 ? FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, reason)
                 : null;
@@ -35,8 +35,8 @@ public sealed class OutcomeUnknownTests
     public async Task Quota_error_on_the_first_attempt_is_a_rejection()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Drop;
-        harness.Members[0].ReplyOverride = item =>
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
+        harness.FakeMembers[0].NextIdReplyOverride = item =>
             FakeCluster.CreateErrorReply(item, StatusCode.ResourceExhausted, "key-quota-exceeded");
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
@@ -48,7 +48,7 @@ public sealed class OutcomeUnknownTests
     public async Task Evicted_response_gives_an_unknown_outcome()
     {
         await using var harness = await ClientHarness.StartAsync();
-        harness.Members[0].ReplyOverride = item =>
+        harness.FakeMembers[0].NextIdReplyOverride = item =>
             FakeCluster.CreateErrorReply(item, StatusCode.FailedPrecondition, "response-discarded");
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
@@ -59,7 +59,7 @@ public sealed class OutcomeUnknownTests
     public async Task Write_with_an_evicted_response_fails_without_retry_or_failover()
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var calls = 0;
         member.OnUnaryCallReceived = method => calls += method == "Create" ? 1 : 0;
         member.UnaryCallErrorSelector = method =>
@@ -75,7 +75,7 @@ public sealed class OutcomeUnknownTests
 
         member.UnaryCallErrorSelector = _ => null;
         await orders.CreateAsync();
-        Assert.Equal(1, member.TotalConnectionCount);
+        Assert.Equal(1, member.TotalAcceptedConnectionCount);
     }
 
     [Theory]
@@ -86,14 +86,14 @@ public sealed class OutcomeUnknownTests
     internal async Task Status_without_an_Ordo_error_code_is_retried(StatusCode code)
     {
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var calls = 0;
         var items = 0;
         member.UnaryCallErrorSelector = method =>
             method is "Create" or "Get" && Interlocked.Increment(ref calls) % 2 == 1
                 ? new RpcException(new Status(code, "Said on the way."))
                 : null;
-        member.ReplyOverride = item =>
+        member.NextIdReplyOverride = item =>
             Interlocked.Increment(ref items) == 1
                 ? new NextItemReply
                 {
@@ -116,7 +116,7 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var calls = 0;
-        harness.Members[0].UnaryCallErrorSelector = method =>
+        harness.FakeMembers[0].UnaryCallErrorSelector = method =>
             method != "Create" ? null
             : Interlocked.Increment(ref calls) == 1
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
@@ -130,7 +130,7 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var calls = 0;
-        harness.Members[0].UnaryCallErrorSelector = method =>
+        harness.FakeMembers[0].UnaryCallErrorSelector = method =>
             method != "Create" ? null
             : Interlocked.Increment(ref calls) == 1
                 ? new RpcException(new Status(StatusCode.Unavailable, "Broken by the test."))
@@ -147,7 +147,7 @@ public sealed class OutcomeUnknownTests
     {
         var (cluster, otherCluster) = (new FakeCluster(), new FakeCluster());
         await using var member = await FakeMember.StartAsync(cluster);
-        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
         var received = new TaskCompletionSource();
         member.OnUnaryCallReceived = method =>
         {
@@ -156,7 +156,8 @@ public sealed class OutcomeUnknownTests
                 received.TrySetResult();
             }
         };
-        member.BeforeUnaryCall = method => method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
+        member.BeforeUnaryCallHook = method =>
+            method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var call = client.GetSequence("orders").CreateAsync();
         await received.Task.WaitAsync(Wait.DefaultTimeout);
         await member.StopAsync();
@@ -169,8 +170,8 @@ public sealed class OutcomeUnknownTests
     {
         await using var harness = await ClientHarness.StartAsync(timeout: 3 * ClientHarness.ShortTimeout); // The first of them leave before it has passed, also on a busy machine.
         var creates = 0;
-        harness.Members[0].OnUnaryCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
-        harness.Members[0].BeforeUnaryCall = method =>
+        harness.FakeMembers[0].OnUnaryCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
+        harness.FakeMembers[0].BeforeUnaryCallHook = method =>
             method == "Create" ? new TaskCompletionSource().Task : Task.CompletedTask;
         var calls = Enumerable
             .Range(0, 12)

@@ -7,23 +7,23 @@ namespace Ordo.Client.Tests.Requests;
 /// <summary>The loop of a lane: whose it is, and what becomes of its callers when it breaks.</summary>
 public sealed class RequestLoopTests
 {
-    private static readonly AsyncLocal<string?> CallerContext = new();
+    private static readonly AsyncLocal<string?> CallerAsyncLocalValue = new();
 
     [Fact]
     public async Task Crashed_loop_fails_its_callers_and_restarts_on_the_next_request()
     {
         var random = new ThreadSafeRandom(1);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
-        var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
+        var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member), random);
         var orders = client.GetSequence("orders");
         Assert.Equal(1, await orders.NextAsync());
-        member.RequestBehaviorSelector = _ => RequestBehavior.ReplyUnavailable;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.ReplyUnavailable;
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var call = orders.NextAsync().AsTask();
         var failure = await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.IsType<InvalidTimeZoneException>(failure.InnerException);
         random.OnNextDouble = () => { };
-        member.RequestBehaviorSelector = _ => RequestBehavior.Apply;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         Assert.Equal(2, await orders.NextAsync());
         await client.DisposeAsync();
         Assert.Equal(2, member.Cluster.GetIssuedIdCount("orders"));
@@ -34,18 +34,20 @@ public sealed class RequestLoopTests
     {
         var random = new ThreadSafeRandom(1);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
-        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
-        member.RequestBehaviorSelector = item =>
-            item.Number == 2 ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member), random);
+        member.NextIdHandlingSelector = item =>
+            item.Number == 2 ? NextIdRequestHandling.ReplyUnavailable : NextIdRequestHandling.Apply;
         random.OnNextDouble = () => throw new InvalidTimeZoneException("A fault of the test.");
         var orders = client.GetSequence("orders");
-        var calls = await SendInOneFrameAsync(member, () => [orders.NextAsync().AsTask(), orders.NextAsync().AsTask()]);
+        var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
+            [orders.NextAsync().AsTask(), orders.NextAsync().AsTask()]
+        );
         Assert.Equal(1, await calls[0]);
         Assert.IsType<InvalidTimeZoneException>(
             (await Assert.ThrowsAsync<OrdoUnavailableException>(() => calls[1])).InnerException
         );
         random.OnNextDouble = () => { };
-        member.RequestBehaviorSelector = _ => RequestBehavior.Apply;
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         Assert.Equal([2, 3], (await Task.WhenAll(orders.NextAsync().AsTask(), orders.NextAsync().AsTask())).Order());
     }
 
@@ -54,9 +56,9 @@ public sealed class RequestLoopTests
     {
         const int AbandonedCount = 7919; // No other test abandons as many: the meter is that of the process.
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var thrown = 0;
-        using var listener = StartThrowingListener("ordo.client.abandoned_ids", AbandonedCount, () =>
+        using var listener = StartThrowingMeterListener("ordo.client.abandoned_ids", AbandonedCount, () =>
             Interlocked.Increment(ref thrown)
         );
         using var cancellationSource = new CancellationTokenSource();
@@ -68,7 +70,7 @@ public sealed class RequestLoopTests
             }
         };
         var orders = harness.Client.GetSequence("orders");
-        var calls = await SendInOneFrameAsync(member, () =>
+        var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
             [
                 AllocateFirstIdAsync(1),
                 AllocateFirstIdAsync(AbandonedCount),
@@ -81,7 +83,7 @@ public sealed class RequestLoopTests
         Assert.Equal(new IdRange(2, 7920, 1), await canceled.Outcome);
         Assert.Equal((7921, 7922), (await calls[2], await calls[3]));
         Assert.Equal(7923, await orders.NextAsync());
-        Assert.Equal((1, 1), (Volatile.Read(ref thrown), member.TotalConnectionCount));
+        Assert.Equal((1, 1), (Volatile.Read(ref thrown), member.TotalAcceptedConnectionCount));
 
         async Task<long> AllocateFirstIdAsync(int count) =>
             (await orders.NextAsync(count, count == 1 ? CancellationToken.None : cancellationSource.Token)).First;
@@ -92,14 +94,14 @@ public sealed class RequestLoopTests
     {
         const int RetriedCount = 337; // No other test repeats as many in one frame.
         await using var harness = await ClientHarness.StartAsync();
-        var member = harness.Members[0];
+        var member = harness.FakeMembers[0];
         var thrown = 0;
-        using var listener = StartThrowingListener("ordo.client.retries", RetriedCount, () =>
+        using var listener = StartThrowingMeterListener("ordo.client.retries", RetriedCount, () =>
             Interlocked.Increment(ref thrown)
         );
         var receivedCount = 0;
-        member.RequestBehaviorSelector = _ =>
-            Volatile.Read(ref receivedCount) < RetriedCount ? RequestBehavior.Drop : RequestBehavior.Apply;
+        member.NextIdHandlingSelector = _ =>
+            Volatile.Read(ref receivedCount) < RetriedCount ? NextIdRequestHandling.Drop : NextIdRequestHandling.Apply;
         member.OnNextIdRequestReceived = _ =>
         {
             if (Interlocked.Increment(ref receivedCount) == RetriedCount)
@@ -108,7 +110,7 @@ public sealed class RequestLoopTests
             }
         };
         var orders = harness.Client.GetSequence("orders");
-        var calls = await SendInOneFrameAsync(member, () =>
+        var calls = await StartCallsBatchedInOneFrameAsync(member, () =>
             [.. Enumerable.Range(0, RetriedCount).Select(_ => orders.NextAsync().AsTask())]
         );
         Assert.Equal(Enumerable.Range(1, RetriedCount).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
@@ -139,7 +141,7 @@ public sealed class RequestLoopTests
         harness.Client.StreamPool.SubmitRequest(invalidRequest);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.Equal(2, await orders.NextAsync());
-        Assert.True(harness.Members[0].TotalConnectionCount > 1);
+        Assert.True(harness.FakeMembers[0].TotalAcceptedConnectionCount > 1);
     }
 
     [Fact]
@@ -147,15 +149,17 @@ public sealed class RequestLoopTests
     {
         var random = new ThreadSafeRandom(1);
         var observedContexts = new System.Collections.Concurrent.ConcurrentBag<string?>();
-        random.OnNextDouble = () => observedContexts.Add(CallerContext.Value);
+        random.OnNextDouble = () => observedContexts.Add(CallerAsyncLocalValue.Value);
         await using var member = await FakeMember.StartAsync(new FakeCluster());
-        await using var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member), random);
+        await using var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member), random);
         var rejections = 0;
-        member.RequestBehaviorSelector = _ =>
-            Interlocked.Increment(ref rejections) <= 2 ? RequestBehavior.ReplyUnavailable : RequestBehavior.Apply;
-        CallerContext.Value = "the first caller";
+        member.NextIdHandlingSelector = _ =>
+            Interlocked.Increment(ref rejections) <= 2
+                ? NextIdRequestHandling.ReplyUnavailable
+                : NextIdRequestHandling.Apply;
+        CallerAsyncLocalValue.Value = "the first caller";
         var call = client.GetSequence("orders").NextAsync();
-        CallerContext.Value = null;
+        CallerAsyncLocalValue.Value = null;
         Assert.Equal(1, await call);
         Assert.NotEmpty(observedContexts);
         Assert.All(observedContexts, Assert.Null);
@@ -166,7 +170,7 @@ public sealed class RequestLoopTests
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
         var suppressed = ExecutionContext.SuppressFlow();
-        var client = ClientHarness.CreateClient(ClientHarness.CreateOptions(members: member));
+        var client = ClientHarness.CreateClient(ClientHarness.CreateClientOptions(members: member));
         var call = client.GetSequence("orders").NextAsync();
         suppressed.Undo();
         Assert.Equal(1, await call);
@@ -179,7 +183,7 @@ public sealed class RequestLoopTests
         await using var harness = await ClientHarness.StartAsync(members: 2);
         var orders = harness.Client.GetSequence("orders");
         var failures = 0;
-        foreach (var member in harness.Members)
+        foreach (var member in harness.FakeMembers)
         {
             member.OnUnaryCallReceived = method =>
             {
@@ -205,8 +209,8 @@ public sealed class RequestLoopTests
     {
         await using var harness = await ClientHarness.StartAsync();
         var received = new TaskCompletionSource();
-        harness.Members[0].OnNextIdRequestReceived = _ => received.TrySetResult();
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.ApplyWithoutReply;
+        harness.FakeMembers[0].OnNextIdRequestReceived = _ => received.TrySetResult();
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var orders = harness.Client.GetSequence("orders");
 
         // NextAsync is bypassed because it returns an ordinary task while another test listens to the telemetry.
@@ -220,26 +224,29 @@ public sealed class RequestLoopTests
         await received.Task;
         Assert.Throws<InvalidOperationException>(() => early.GetAwaiter().GetResult());
         var other = orders.NextAsync().AsTask();
-        harness.Members[0].RequestBehaviorSelector = _ => RequestBehavior.Apply;
-        harness.Members[0].AbortConnections();
+        harness.FakeMembers[0].NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
+        harness.FakeMembers[0].AbortConnections();
         Assert.Equal(1, await early);
         Assert.Equal(2, await other);
     }
 
     /// <summary>Begins calls while the member does not say who it is, so that they leave together.</summary>
-    private static async Task<Task<long>[]> SendInOneFrameAsync(FakeMember member, Func<Task<long>[]> startCalls)
+    private static async Task<Task<long>[]> StartCallsBatchedInOneFrameAsync(
+        FakeMember member,
+        Func<Task<long>[]> startCalls
+    )
     {
         var connectGate = new TaskCompletionSource();
-        member.BeforeUnaryCall = _ => connectGate.Task;
+        member.BeforeUnaryCallHook = _ => connectGate.Task;
         var calls = startCalls();
         connectGate.SetResult();
-        await Wait.UntilAsync(() => member.RequestCountsPerFrame.Count > 0);
-        Assert.Equal(calls.Length, member.RequestCountsPerFrame[0]);
+        await Wait.UntilTrueAsync(() => member.RequestCountsPerReceivedFrame.Count > 0);
+        Assert.Equal(calls.Length, member.RequestCountsPerReceivedFrame[0]);
         return calls;
     }
 
     /// <summary>Listens to a counter, and throws when it counts as many at once.</summary>
-    private static MeterListener StartThrowingListener(string counter, long count, Action onThrow)
+    private static MeterListener StartThrowingMeterListener(string counter, long count, Action onThrow)
     {
         var listener = new MeterListener
         {

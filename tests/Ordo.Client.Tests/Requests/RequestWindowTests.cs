@@ -5,13 +5,13 @@ namespace Ordo.Client.Tests.Requests;
 /// <summary>Numbers rise, and never lie further apart than a session allows.</summary>
 public sealed class RequestWindowTests
 {
-    private readonly RequestPool _pool = new();
+    private readonly RequestPool _requestPool = new();
     private readonly RequestWindow _window = new();
 
     [Fact]
     public void Numbers_start_at_one_and_the_lowest_pending_number_advances()
     {
-        var requests = AddRequests(4);
+        var requests = AddRequestsToWindow(4);
         Assert.Equal([1ul, 2, 3, 4], requests.Select(request => request.RequestNumber));
         Assert.True(_window.Remove(requests[1]));
         Assert.Equal(1ul, _window.LowestPendingRequestNumber);
@@ -26,14 +26,14 @@ public sealed class RequestWindowTests
     [Fact]
     public void Oldest_pending_request_limits_the_window()
     {
-        var first = AddRequests(1)[0];
-        foreach (var request in AddRequests(RequestWindow.Size - 1))
+        var first = AddRequestsToWindow(1)[0];
+        foreach (var request in AddRequestsToWindow(RequestWindow.Capacity - 1))
         {
             _window.Remove(request);
         }
 
         Assert.False(_window.HasCapacity);
-        Assert.Throws<InvalidOperationException>(() => AddRequests(1));
+        Assert.Throws<InvalidOperationException>(() => AddRequestsToWindow(1));
         _window.Remove(first);
         Assert.True(_window.HasCapacity);
         Assert.Equal(_window.NextRequestNumber, _window.LowestPendingRequestNumber);
@@ -54,7 +54,7 @@ public sealed class RequestWindowTests
             }
             else
             {
-                var request = AddRequests(1)[0];
+                var request = AddRequestsToWindow(1)[0];
                 pending.Add(request.RequestNumber, request);
             }
 
@@ -63,13 +63,13 @@ public sealed class RequestWindowTests
                 pending.Count == 0 ? _window.NextRequestNumber : pending.Keys.First(),
                 _window.LowestPendingRequestNumber
             );
-            Assert.True(_window.NextRequestNumber - _window.LowestPendingRequestNumber <= RequestWindow.Size);
+            Assert.True(_window.NextRequestNumber - _window.LowestPendingRequestNumber <= RequestWindow.Capacity);
         }
     }
 
-    private List<PendingRequest> AddRequests(int count)
+    private List<PendingRequest> AddRequestsToWindow(int count)
     {
-        var requests = Enumerable.Range(0, count).Select(_ => _pool.Rent()).ToList();
+        var requests = Enumerable.Range(0, count).Select(_ => _requestPool.Rent()).ToList();
         requests.ForEach(_window.Add);
         return requests;
     }

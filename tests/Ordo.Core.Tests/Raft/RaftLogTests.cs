@@ -19,60 +19,60 @@ public sealed class RaftLogTests
     [Fact]
     public void Flush_covers_only_entries_written_before_it_started()
     {
-        var log = CreateLog(1, 1);
+        var log = CreateLogWithEntryTerms(1, 1);
         log.Append(CreateEntry(3, 1));
         Assert.Equal([3L], TakeUnwrittenIndexes(log));
         log.Append(CreateEntry(4, 1));
 
-        log.MarkFlushed();
+        log.MarkTakenEntriesFlushed();
 
         Assert.Equal(new LogIndex(3), log.FlushedIndex);
         Assert.True(log.HasUnwrittenEntries);
-        Assert.Equal(new LogIndex(3), log.WrittenIndex);
+        Assert.Equal(new LogIndex(3), log.LastIndexTakenForWrite);
         Assert.Equal([4L], TakeUnwrittenIndexes(log));
     }
 
     [Fact]
     public void Entry_replaced_during_a_flush_is_not_marked_flushed()
     {
-        var log = CreateLog(1);
+        var log = CreateLogWithEntryTerms(1);
         log.Append(CreateEntry(2, 1));
         log.Append(CreateEntry(3, 1));
         TakeUnwrittenIndexes(log);
 
         log.TruncateAfter(new LogIndex(2));
         log.Append(CreateEntry(3, 2));
-        log.MarkFlushed();
+        log.MarkTakenEntriesFlushed();
 
         Assert.Equal(new LogIndex(2), log.FlushedIndex);
         Assert.Equal([3L], TakeUnwrittenIndexes(log));
-        log.MarkFlushed();
+        log.MarkTakenEntriesFlushed();
         Assert.Equal(new LogIndex(3), log.FlushedIndex);
     }
 
     [Fact]
     public void Truncation_lowers_the_flushed_index()
     {
-        var log = CreateLog(1, 1, 1);
+        var log = CreateLogWithEntryTerms(1, 1, 1);
 
         log.TruncateAfter(new LogIndex(1));
         log.Append(CreateEntry(2, 2));
 
         Assert.Equal(new LogIndex(1), log.FlushedIndex);
-        Assert.Equal(new LogIndex(1), log.WrittenIndex);
+        Assert.Equal(new LogIndex(1), log.LastIndexTakenForWrite);
         Assert.Equal([2L], TakeUnwrittenIndexes(log));
     }
 
     [Fact]
     public void Pending_flush_has_no_effect_after_a_reset_to_a_snapshot()
     {
-        var log = CreateLog(1);
+        var log = CreateLogWithEntryTerms(1);
         log.Append(CreateEntry(2, 1));
         log.Append(CreateEntry(3, 1));
         TakeUnwrittenIndexes(log);
 
         log.ResetToSnapshot(new LogIndex(2), new Term(2));
-        log.MarkFlushed();
+        log.MarkTakenEntriesFlushed();
 
         Assert.Equal(new LogIndex(2), log.FlushedIndex);
         Assert.Equal(new LogIndex(2), log.LastIndex);
@@ -82,14 +82,14 @@ public sealed class RaftLogTests
     [Fact]
     public void Compacted_entries_count_as_flushed_and_later_ones_stay_unwritten()
     {
-        var log = CreateLog(1);
+        var log = CreateLogWithEntryTerms(1);
         log.Append(CreateEntry(2, 1));
         log.Append(CreateEntry(3, 1));
 
         log.CompactTo(new LogIndex(2));
 
         Assert.Equal(new LogIndex(2), log.FlushedIndex);
-        Assert.Equal(new LogIndex(2), log.WrittenIndex);
+        Assert.Equal(new LogIndex(2), log.LastIndexTakenForWrite);
         Assert.Equal([3L], TakeUnwrittenIndexes(log));
         Assert.Equal(new Term(1), log.TermAt(new LogIndex(2)));
         Assert.Null(log.TermAt(new LogIndex(1)));
@@ -98,7 +98,7 @@ public sealed class RaftLogTests
     [Fact]
     public void Slice_respects_the_byte_limit_but_returns_at_least_one_entry()
     {
-        var log = CreateLog(1, 1, 1);
+        var log = CreateLogWithEntryTerms(1, 1, 1);
         var entryBytes = CreateEntry(1, 1).EstimatedBytes;
 
         Assert.Equal(2, log.Slice(new LogIndex(1), (2 * entryBytes) + 1).Length);
@@ -109,7 +109,7 @@ public sealed class RaftLogTests
     [Fact]
     public void Slice_is_unaffected_by_a_later_truncation()
     {
-        var log = CreateLog(1, 1);
+        var log = CreateLogWithEntryTerms(1, 1);
         var before = log.Slice(new LogIndex(2), 1000);
 
         log.TruncateAfter(new LogIndex(1));
@@ -122,7 +122,7 @@ public sealed class RaftLogTests
     [Fact]
     public void Conflict_hint_skips_entries_of_later_terms()
     {
-        var log = CreateLog(1, 1, 2, 2, 4);
+        var log = CreateLogWithEntryTerms(1, 1, 2, 2, 4);
 
         Assert.Equal(new LogIndex(4), log.FindLastIndexWithTermAtMost(new LogIndex(5), new Term(3)));
         Assert.Equal(new LogIndex(2), log.FindLastIndexWithTermAtMost(new LogIndex(4), new Term(1)));
@@ -142,7 +142,7 @@ public sealed class RaftLogTests
         bool upToDate
     )
     {
-        var log = CreateLog(1, 2);
+        var log = CreateLogWithEntryTerms(1, 2);
 
         Assert.Equal(upToDate, log.IsCandidateUpToDate(new LogIndex(lastIndex), new Term(lastTerm)));
     }
@@ -150,13 +150,13 @@ public sealed class RaftLogTests
     [Fact]
     public void Appending_with_a_gap_or_compacting_past_the_end_throws()
     {
-        var log = CreateLog(1);
+        var log = CreateLogWithEntryTerms(1);
 
         Assert.Throws<RaftInvariantException>(() => log.Append(CreateEntry(3, 1)));
         Assert.Throws<RaftInvariantException>(() => log.CompactTo(new LogIndex(2)));
     }
 
-    private static RaftLog CreateLog(params long[] terms) =>
+    private static RaftLog CreateLogWithEntryTerms(params long[] terms) =>
         new(default, default, terms.Select((term, index) => CreateEntry(index + 1, term)).ToArray());
 
     private static RaftEntry CreateEntry(long index, long term) =>

@@ -7,19 +7,19 @@ namespace Ordo.Raft.Tests;
 /// </summary>
 public sealed class RaftMachineTests
 {
-    private static readonly MemberId Member1 = new(1);
-    private static readonly MemberId Member2 = new(2);
-    private static readonly MemberId Member3 = new(3);
+    private static readonly MemberId LocalMemberId = new(1);
+    private static readonly MemberId Member2Id = new(2);
+    private static readonly MemberId Member3Id = new(3);
     private static readonly Instant StartTime = new(0);
 
     [Fact]
     public void Commit_index_does_not_pass_the_last_entry_of_the_request()
     {
         // Figure 2, AppendEntries receiver 5. Entries 3 and 4 agree with nothing that this leader has shown.
-        var machine = CreateFollower(1, 1, 1, 1);
+        var machine = CreateFollowerWithEntryTerms(1, 1, 1, 1);
 
         machine.Receive(
-            Member2,
+            Member2Id,
             new AppendRequest(new Term(2), new LogIndex(1), new Term(1), new LogIndex(4), new[] { CreateEntry(2, 1) }),
             StartTime
         );
@@ -31,23 +31,23 @@ public sealed class RaftMachineTests
     [Fact]
     public void Ignores_a_message_from_itself()
     {
-        var machine = CreateFollower(1);
+        var machine = CreateFollowerWithEntryTerms(1);
 
-        machine.Receive(Member1, new Heartbeat(new Term(5), default, 1), StartTime);
+        machine.Receive(LocalMemberId, new Heartbeat(new Term(5), default, 1), StartTime);
 
         Assert.Equal(new Term(1), machine.Term);
-        Assert.Empty(machine.CollectEffects(diskIdle: true).MessagesToSend);
+        Assert.Empty(machine.EndStepAndCollectEffects(diskIdle: true).MessagesToSend);
     }
 
     [Fact]
     public void TimeoutNow_is_accepted_only_from_the_leader()
     {
-        var machine = CreateFollower(1);
-        machine.Receive(Member2, new Heartbeat(new Term(2), default, 1), StartTime);
+        var machine = CreateFollowerWithEntryTerms(1);
+        machine.Receive(Member2Id, new Heartbeat(new Term(2), default, 1), StartTime);
 
-        machine.Receive(Member3, new TimeoutNow(new Term(2)), StartTime);
+        machine.Receive(Member3Id, new TimeoutNow(new Term(2)), StartTime);
         Assert.Equal(RaftRole.Follower, machine.Role);
-        machine.Receive(Member2, new TimeoutNow(new Term(2)), StartTime);
+        machine.Receive(Member2Id, new TimeoutNow(new Term(2)), StartTime);
         Assert.Equal(RaftRole.Candidate, machine.Role);
     }
 
@@ -55,7 +55,7 @@ public sealed class RaftMachineTests
     public void Single_voter_starts_an_election_immediately()
     {
         var machine = new RaftMachine(
-            CreateOptions(Member1),
+            CreateOptions(LocalMemberId),
             new RaftRecoveredState(new Term(3), MemberId.None, default, default, default, default),
             seed: 1,
             StartTime
@@ -63,18 +63,18 @@ public sealed class RaftMachineTests
         Assert.Equal(StartTime, machine.NextTickAt);
         machine.Tick(StartTime);
         Assert.Equal((RaftRole.Candidate, new Term(4)), (machine.Role, machine.Term));
-        machine.OnPersisted(machine.CollectEffects(diskIdle: true).BatchToPersist!.PersistId); // Its own vote counts once it is on the disk, not before.
+        machine.OnPersisted(machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!.PersistId); // Its own vote counts once it is on the disk, not before.
         Assert.Equal(RaftRole.Leader, machine.Role);
     }
 
     [Fact]
     public void Two_leaders_in_one_term_stop_the_member()
     {
-        var machine = CreateFollower(1);
-        machine.Receive(Member2, new Heartbeat(new Term(2), default, 1), StartTime);
+        var machine = CreateFollowerWithEntryTerms(1);
+        machine.Receive(Member2Id, new Heartbeat(new Term(2), default, 1), StartTime);
 
         Assert.Throws<RaftInvariantException>(() =>
-            machine.Receive(Member3, new Heartbeat(new Term(2), default, 1), StartTime)
+            machine.Receive(Member3Id, new Heartbeat(new Term(2), default, 1), StartTime)
         );
     }
 
@@ -83,12 +83,12 @@ public sealed class RaftMachineTests
     {
         // No leader leaves out what follows a committed entry and then sends another one in its place; memory that lies
         // may.
-        var machine = CreateFollower(1, 1);
-        machine.Receive(Member2, CreateAppendRequest(2, prevIndex: 2, prevTerm: 1, commit: 2), StartTime);
+        var machine = CreateFollowerWithEntryTerms(1, 1);
+        machine.Receive(Member2Id, CreateAppendRequest(2, prevIndex: 2, prevTerm: 1, commit: 2), StartTime);
 
         Assert.Throws<RaftInvariantException>(() =>
             machine.Receive(
-                Member3,
+                Member3Id,
                 CreateAppendRequest(
                     3,
                     prevIndex: 0,
@@ -107,7 +107,7 @@ public sealed class RaftMachineTests
     public void Persisted_commit_index_survives_a_restart() =>
         Assert.Equal(
             [CreateEntry(1, 1), CreateEntry(2, 1)],
-            CreateRecoveredFollower(commit: 2, 1, 1, 1).CollectEffects(diskIdle: true).CommittedEntries
+            CreateFollowerWithCommitIndex(commit: 2, 1, 1, 1).EndStepAndCollectEffects(diskIdle: true).CommittedEntries
         );
 
     [Theory]
@@ -115,67 +115,68 @@ public sealed class RaftMachineTests
     [InlineData(1, 1)] // or sends one.
     public void Leader_that_conflicts_with_a_committed_entry_stops_the_member(long prevIndex, long prevTerm)
     {
-        var machine = CreateRecoveredFollower(commit: 2, 1, 1, 1);
+        var machine = CreateFollowerWithCommitIndex(commit: 2, 1, 1, 1);
 
         var request = CreateAppendRequest(3, prevIndex, prevTerm, commit: 0, CreateEntry(prevIndex + 1, 2));
-        var failure = Assert.Throws<RaftInvariantException>(() => machine.Receive(Member2, request, StartTime));
+        var failure = Assert.Throws<RaftInvariantException>(() => machine.Receive(Member2Id, request, StartTime));
         Assert.Contains("Entry 2 is ordered for ever, and member 2 leads", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Commit_index_beyond_the_log_stops_the_member()
     {
-        var machine = CreateFollower(1);
+        var machine = CreateFollowerWithEntryTerms(1);
 
         Assert.Throws<RaftInvariantException>(() =>
-            machine.Receive(Member2, new Heartbeat(new Term(2), new LogIndex(7), 1), StartTime)
+            machine.Receive(Member2Id, new Heartbeat(new Term(2), new LogIndex(7), 1), StartTime)
         ); // What this member acknowledged is gone.
     }
 
     [Fact]
     public void Unexpected_flush_completion_stops_the_member() =>
-        Assert.Throws<RaftInvariantException>(() => CreateFollower(1).OnPersisted(1));
+        Assert.Throws<RaftInvariantException>(() => CreateFollowerWithEntryTerms(1).OnPersisted(1));
 
     [Fact]
     public void Second_batch_waits_for_the_first_flush_and_an_idle_disk()
     {
-        var machine = CreateFollower(1);
-        machine.Receive(Member2, new Heartbeat(new Term(2), default, 1), StartTime);
-        Assert.Null(machine.CollectEffects(diskIdle: false).BatchToPersist);
+        var machine = CreateFollowerWithEntryTerms(1);
+        machine.Receive(Member2Id, new Heartbeat(new Term(2), default, 1), StartTime);
+        Assert.Null(machine.EndStepAndCollectEffects(diskIdle: false).BatchToPersist);
 
-        var first = machine.CollectEffects(diskIdle: true).BatchToPersist;
+        var first = machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist;
         Assert.Equal(new Term(2), first!.Term);
         machine.ClearEffects();
-        machine.Receive(Member2, new Heartbeat(new Term(3), default, 1), StartTime);
-        Assert.Null(machine.CollectEffects(diskIdle: true).BatchToPersist);
+        machine.Receive(Member2Id, new Heartbeat(new Term(3), default, 1), StartTime);
+        Assert.Null(machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist);
 
         machine.OnPersisted(first.PersistId);
-        Assert.Equal(new Term(3), machine.CollectEffects(diskIdle: true).BatchToPersist!.Term);
+        Assert.Equal(new Term(3), machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!.Term);
     }
 
     [Fact]
     public void Reply_in_a_new_term_is_sent_only_after_the_term_is_flushed()
     {
-        var machine = CreateFollower(1);
-        machine.Receive(Member2, new Heartbeat(new Term(2), default, 4), StartTime);
-        var batch = machine.CollectEffects(diskIdle: true).BatchToPersist!;
-        Assert.Empty(machine.CollectEffects(diskIdle: false).MessagesToSend);
+        var machine = CreateFollowerWithEntryTerms(1);
+        machine.Receive(Member2Id, new Heartbeat(new Term(2), default, 4), StartTime);
+        var batch = machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!;
+        Assert.Empty(machine.EndStepAndCollectEffects(diskIdle: false).MessagesToSend);
 
         machine.OnPersisted(batch.PersistId);
 
         Assert.Equal(
-            [(Member2, new HeartbeatReply(new Term(2), 4, default, default))],
-            machine.CollectEffects(diskIdle: true).MessagesToSend
+            [(Member2Id, new HeartbeatReply(new Term(2), 4, default, default))],
+            machine.EndStepAndCollectEffects(diskIdle: true).MessagesToSend
         );
     }
 
-    private static RaftMachine CreateFollower(params long[] terms) => CreateRecoveredFollower(commit: 0, terms);
+    private static RaftMachine CreateFollowerWithEntryTerms(params long[] terms) =>
+        CreateFollowerWithCommitIndex(commit: 0, terms);
 
-    private static RaftMachine CreateRecoveredFollower(long commit, params long[] terms)
+    private static RaftMachine CreateFollowerWithCommitIndex(long commit, params long[] terms)
     {
         var entries = terms.Select((term, index) => CreateEntry(index + 1, term)).ToArray();
         return new RaftMachine(
-            CreateOptions(Member1, Member2, Member3),
+            CreateOptions(LocalMemberId, Member2Id, Member3Id),
             new RaftRecoveredState(new Term(1), MemberId.None, default, default, entries, new LogIndex(commit)),
             seed: 1,
             StartTime
@@ -185,7 +186,7 @@ public sealed class RaftMachineTests
     private static RaftOptions CreateOptions(params MemberId[] voters) =>
         new()
         {
-            Self = Member1,
+            Self = LocalMemberId,
             Voters = voters,
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(300),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(600),

@@ -9,7 +9,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Empty_members_bootstrap_after_exchanging_handshakes()
     {
-        var machines = MemberIds.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
+        var machines = MemberIds.Select(member => CreateUnbootstrappedMachine(member, bootstrap: true)).ToArray();
         ExchangeHandshakes(machines[0], machines[1]);
         Assert.All(machines, machine => Assert.Equal(BootstrapState.Bootstrapping, machine.State));
         ExchangeHandshakes(machines[0], machines[2]);
@@ -28,7 +28,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Empty_members_do_not_bootstrap_when_bootstrap_is_disabled()
     {
-        var machines = MemberIds.Select(member => CreateEmptyMachine(member, bootstrap: false)).ToArray();
+        var machines = MemberIds.Select(member => CreateUnbootstrappedMachine(member, bootstrap: false)).ToArray();
         ExchangeHandshakes(machines[0], machines[1]);
         ExchangeHandshakes(machines[0], machines[2]);
         Assert.All(machines, machine => Assert.Equal(BootstrapState.NotBootstrapped, machine.State));
@@ -39,8 +39,8 @@ public sealed class BootstrapMachineTests
     [InlineData(2)]
     public void Wiped_member_is_rejected_even_with_bootstrap_enabled(int wipedId)
     {
-        var machines = CreateBootstrappedCluster();
-        var wiped = CreateEmptyMachine(new MemberId(wipedId), bootstrap: true);
+        var machines = CreateBootstrappedMachines();
+        var wiped = CreateUnbootstrappedMachine(new MemberId(wipedId), bootstrap: true);
         var other = machines[wipedId == 1 ? 1 : 0];
         Assert.NotNull(wiped.HandleHandshake(other.CreateOutgoingHandshake(new MemberId(wipedId))));
         Assert.Equal(BootstrapState.DataLost, wiped.State);
@@ -55,7 +55,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Member_that_restarts_during_bootstrap_still_joins()
     {
-        var machines = MemberIds.Select(member => CreateEmptyMachine(member, bootstrap: true)).ToArray();
+        var machines = MemberIds.Select(member => CreateUnbootstrappedMachine(member, bootstrap: true)).ToArray();
         Assert.Equal(
             new HandshakeRejection("Member 1 is not part of a formed cluster yet.", IsTransient: true),
             machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0]))
@@ -72,8 +72,8 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Rejects_a_member_of_another_cluster_and_reports_both_cluster_ids()
     {
-        var localCluster = CreateBootstrappedCluster();
-        var otherCluster = CreateBootstrappedCluster();
+        var localCluster = CreateBootstrappedMachines();
+        var otherCluster = CreateBootstrappedMachines();
         var reason = localCluster[0].HandleHandshake(otherCluster[1].CreateOutgoingHandshake(MemberIds[0]))!.Reason;
         Assert.Contains(localCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
         Assert.Contains(otherCluster[0].Identity.Configuration!.ClusterId.ToString(), reason, StringComparison.Ordinal);
@@ -82,11 +82,13 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Rejects_a_misaddressed_handshake_or_an_unknown_sender()
     {
-        var machines = CreateBootstrappedCluster();
+        var machines = CreateBootstrappedMachines();
         Assert.NotNull(machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[2])));
         Assert.NotNull(
             machines[0]
-                .HandleHandshake(new Handshake(new MemberId(9), MemberIds[0], Guid.NewGuid(), Configuration: null))
+                .HandleHandshake(
+                    new Handshake(new MemberId(9), MemberIds[0], Guid.NewGuid(), SenderConfiguration: null)
+                )
         );
     }
 
@@ -96,7 +98,7 @@ public sealed class BootstrapMachineTests
         var exception = Assert.Throws<MemberInvariantException>(() =>
             new BootstrapMachine(
                 [MemberIds[0]],
-                CreateBootstrappedCluster()[0].Identity,
+                CreateBootstrappedMachines()[0].Identity,
                 bootstrap: false,
                 Guid.NewGuid()
             )
@@ -106,7 +108,7 @@ public sealed class BootstrapMachineTests
             BootstrapState.Bootstrapped,
             new BootstrapMachine(
                 [.. MemberIds, new MemberId(4)],
-                CreateBootstrappedCluster()[0].Identity,
+                CreateBootstrappedMachines()[0].Identity,
                 bootstrap: false,
                 Guid.NewGuid()
             ).State
@@ -117,7 +119,7 @@ public sealed class BootstrapMachineTests
     public void New_member_joins_once_the_configuration_has_its_directory_id()
     {
         var (existing, newMember) = (
-            CreateBootstrappedCluster()[0],
+            CreateBootstrappedMachines()[0],
             new BootstrapMachine(
                 [new MemberId(4)],
                 CreateEmptyIdentity(new MemberId(4)),
@@ -136,7 +138,7 @@ public sealed class BootstrapMachineTests
             (newMember.State, newMember.DiscoveredClusterId)
         );
 
-        existing.UpdateConfiguration(
+        existing.ApplyNewerConfiguration(
             existing.Identity.Configuration!.WithMember(
                 new MemberEntry(newMember.Identity.Member, newMember.Identity.DirectoryId, IsVoter: false)
             )
@@ -148,7 +150,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Replacement_gets_the_next_generation_and_stale_members_learn_of_it()
     {
-        var machines = CreateBootstrappedCluster();
+        var machines = CreateBootstrappedMachines();
         var (configuration, replacement) = (machines[0].Identity.Configuration!, CreateEmptyIdentity(MemberIds[1]));
         var pendingConfiguration = configuration.WithMember(
             configuration[2]! with
@@ -158,12 +160,12 @@ public sealed class BootstrapMachineTests
                 IsVoter = false,
             }
         );
-        machines[0].UpdateConfiguration(pendingConfiguration);
-        var joining = CreateEmptyMachine(MemberIds[1], bootstrap: false);
+        machines[0].ApplyNewerConfiguration(pendingConfiguration);
+        var joining = CreateUnbootstrappedMachine(MemberIds[1], bootstrap: false);
         Assert.True(machines[0].HandleHandshake(joining.CreateOutgoingHandshake(MemberIds[0]))!.ShouldNotifyLeader);
 
         machines[0]
-            .UpdateConfiguration(
+            .ApplyNewerConfiguration(
                 pendingConfiguration.WithMember(pendingConfiguration[2]! with { DirectoryId = replacement.DirectoryId })
             );
         foreach (var staleMember in new[] { machines[1], machines[2] })
@@ -186,13 +188,13 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Corrupt_directory_is_discarded_only_once_its_replacement_is_pending()
     {
-        var machines = CreateBootstrappedCluster();
+        var machines = CreateBootstrappedMachines();
         Array.ForEach(machines, machine =>
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
         var corrupt = machines[1];
-        Assert.True(corrupt.TryRequestReplacement());
-        Assert.True(corrupt.CreateOutgoingHandshake(MemberIds[0]).IsCorrupt);
+        Assert.True(corrupt.TryMarkCorruptForReplacement());
+        Assert.True(corrupt.CreateOutgoingHandshake(MemberIds[0]).IsSenderDirectoryCorrupt);
         Assert.True(
             machines[0]
                 .HandleHandshake(corrupt.CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
@@ -213,10 +215,10 @@ public sealed class BootstrapMachineTests
             }
         );
         var late = new BootstrapMachine(MemberIds, corrupt.Identity, bootstrap: false, Guid.NewGuid());
-        late.UpdateConfiguration(
+        late.ApplyNewerConfiguration(
             pendingConfiguration.WithMember(pendingConfiguration[2]! with { DirectoryId = Guid.NewGuid() })
         );
-        corrupt.UpdateConfiguration(pendingConfiguration);
+        corrupt.ApplyNewerConfiguration(pendingConfiguration);
         Assert.Equal((BootstrapState.Replaced, BootstrapState.Removed), (corrupt.State, late.State));
     }
 
@@ -232,9 +234,9 @@ public sealed class BootstrapMachineTests
     )
     {
         var ids = Enumerable.Range(1, memberCount).Select(id => new MemberId(id)).ToList();
-        var last = BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
+        var last = BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), ids, Guid.NewGuid, voterCount)[^1];
         var machine = new BootstrapMachine(ids, last, bootstrap: false, Guid.NewGuid());
-        Assert.Equal(requestsReplacement, machine.TryRequestReplacement());
+        Assert.Equal(requestsReplacement, machine.TryMarkCorruptForReplacement());
         Assert.Equal(requestsReplacement ? BootstrapState.Corrupt : BootstrapState.Bootstrapped, machine.State);
     }
 
@@ -243,7 +245,7 @@ public sealed class BootstrapMachineTests
     {
         var machines = MemberIds
             .Select(member =>
-                StartMachine(
+                CreateMachineWithOpenStorage(
                     BootstrapMachine.CreateNamedClusterDirectoryIdentity("one", MemberIds, member),
                     new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
                 )
@@ -257,9 +259,9 @@ public sealed class BootstrapMachineTests
         );
 
         Assert.True(machines[2].Identity.Configuration!.IsNamedCluster);
-        Assert.False(CreateBootstrappedCluster()[0].Identity.Configuration!.IsNamedCluster);
+        Assert.False(CreateBootstrappedMachines()[0].Identity.Configuration!.IsNamedCluster);
 
-        var other = StartMachine(
+        var other = CreateMachineWithOpenStorage(
             BootstrapMachine.CreateNamedClusterDirectoryIdentity("two", MemberIds, MemberIds[1]),
             new IncarnationRecord(Incarnation: 7, RecordNumber: 1)
         );
@@ -275,11 +277,11 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Wiped_member_of_a_named_cluster_is_detected_by_missing_incarnations()
     {
-        var wiped = StartMachine(
+        var wiped = CreateMachineWithOpenStorage(
             BootstrapMachine.CreateNamedClusterDirectoryIdentity("one", MemberIds, MemberIds[0]),
             new IncarnationRecord(Incarnation: 9, RecordNumber: 1)
         );
-        Assert.NotNull(ReceiveLastSeenIncarnation(wiped, new IncarnationRecord(7, 1)));
+        Assert.NotNull(HandleHandshakeWithLastSeenIncarnation(wiped, new IncarnationRecord(7, 1)));
         Assert.Equal(BootstrapState.RolledBack, wiped.State);
     }
 
@@ -298,14 +300,14 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Directory_that_lacks_a_record_seen_by_a_peer_is_rolled_back()
     {
-        var before = CreateBootstrappedCluster()[0];
+        var before = CreateBootstrappedMachines()[0];
         before.OnStorageOpened(before.CreateIdentityForStart(new IncarnationRecord(Incarnation: 7, RecordNumber: 1)));
         var copy = before.Identity;
-        var original = StartMachine(copy, new IncarnationRecord(Incarnation: 8, RecordNumber: 5));
+        var original = CreateMachineWithOpenStorage(copy, new IncarnationRecord(Incarnation: 8, RecordNumber: 5));
         original.FlushedRecordNumber = 20;
-        Assert.Null(ReceiveLastSeenIncarnation(original, new IncarnationRecord(7, 4)));
-        Assert.Null(ReceiveLastSeenIncarnation(original, new IncarnationRecord(8, 20)));
-        Assert.Null(ReceiveLastSeenIncarnation(original, default));
+        Assert.Null(HandleHandshakeWithLastSeenIncarnation(original, new IncarnationRecord(7, 4)));
+        Assert.Null(HandleHandshakeWithLastSeenIncarnation(original, new IncarnationRecord(8, 20)));
+        Assert.Null(HandleHandshakeWithLastSeenIncarnation(original, default));
 
         Assert.Equal(
             BootstrapState.RolledBack,
@@ -328,13 +330,13 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Rolled_back_state_survives_a_restart_and_peers_reject_the_member()
     {
-        var machines = CreateBootstrappedCluster();
+        var machines = CreateBootstrappedMachines();
         Array.ForEach(machines, machine =>
             machine.OnStorageOpened(machine.CreateIdentityForStart(new IncarnationRecord(7, 1)))
         );
         Assert.Contains(
             "older copy",
-            ReceiveLastSeenIncarnation(machines[0], new IncarnationRecord(8, 1))!.Reason,
+            HandleHandshakeWithLastSeenIncarnation(machines[0], new IncarnationRecord(8, 1))!.Reason,
             StringComparison.Ordinal
         );
         var restarted = new BootstrapMachine(MemberIds, machines[0].Identity, bootstrap: true, Guid.NewGuid());
@@ -349,7 +351,7 @@ public sealed class BootstrapMachineTests
     [Fact]
     public void Handshake_fails_transiently_until_both_members_have_opened_their_logs()
     {
-        var machines = CreateBootstrappedCluster();
+        var machines = CreateBootstrappedMachines();
         Assert.True(
             machines[0]
                 .HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0], default(IncarnationRecord)))!
@@ -368,19 +370,22 @@ public sealed class BootstrapMachineTests
         IncarnationRecord lastSeen
     )
     {
-        var machine = StartMachine(identity, incarnation);
-        ReceiveLastSeenIncarnation(machine, lastSeen);
+        var machine = CreateMachineWithOpenStorage(identity, incarnation);
+        HandleHandshakeWithLastSeenIncarnation(machine, lastSeen);
         return machine.State;
     }
 
-    private static BootstrapMachine StartMachine(DirectoryIdentity identity, IncarnationRecord incarnation)
+    private static BootstrapMachine CreateMachineWithOpenStorage(
+        DirectoryIdentity identity,
+        IncarnationRecord incarnation
+    )
     {
         var machine = new BootstrapMachine(MemberIds, identity, bootstrap: false, Guid.NewGuid());
         machine.OnStorageOpened(machine.CreateIdentityForStart(incarnation));
         return machine;
     }
 
-    private static HandshakeRejection? ReceiveLastSeenIncarnation(
+    private static HandshakeRejection? HandleHandshakeWithLastSeenIncarnation(
         BootstrapMachine machine,
         IncarnationRecord lastSeen
     ) =>
@@ -394,14 +399,14 @@ public sealed class BootstrapMachineTests
             )
         );
 
-    private static BootstrapMachine[] CreateBootstrappedCluster() =>
+    private static BootstrapMachine[] CreateBootstrappedMachines() =>
         [
             .. BootstrapMachine
-                .CreateDirectoryIdentities(Guid.NewGuid(), MemberIds, Guid.NewGuid)
+                .CreateBootstrappedIdentities(Guid.NewGuid(), MemberIds, Guid.NewGuid)
                 .Select(identity => new BootstrapMachine(MemberIds, identity, bootstrap: false, Guid.NewGuid())),
         ];
 
-    private static BootstrapMachine CreateEmptyMachine(MemberId member, bool bootstrap) =>
+    private static BootstrapMachine CreateUnbootstrappedMachine(MemberId member, bool bootstrap) =>
         new(MemberIds, CreateEmptyIdentity(member), bootstrap, Guid.NewGuid());
 
     private static DirectoryIdentity CreateEmptyIdentity(MemberId member) =>

@@ -12,10 +12,10 @@ public sealed class ConcurrentClientTests
     private const int ClientCount = 24;
 
     private readonly ThreeMemberCluster _cluster = new();
-    private readonly List<(MemberId MemberId, RecordingCallback Callback)> _pendingRequests = [];
+    private readonly List<(MemberId MemberId, ResultRecordingCallback Callback)> _pendingRequests = [];
     private readonly List<long> _issuedIds = [];
-    private readonly List<MemberId> _membersWithoutClients = [];
-    private int _unavailableCount;
+    private readonly List<MemberId> _memberIdsWhoseClientsLeft = [];
+    private int _unavailableFailureCount;
     private int _outcomeUnknownCount;
 
     public static TheoryData<string> LeaderFaults =>
@@ -31,27 +31,27 @@ public sealed class ConcurrentClientTests
     [MemberData(nameof(LeaderFaults))]
     public void Every_request_completes_without_duplicate_ids_under_leader_faults(string fault)
     {
-        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
         for (var i = 0; i < ClientCount; i++)
         {
-            SubmitRequest(new MemberId((i % 3) + 1));
+            SubmitNextIdsRequest(new MemberId((i % 3) + 1));
         }
 
         RunClientsFor(100);
         Assert.True(_issuedIds.Count > 2 * ClientCount, $"{_issuedIds.Count} ids in the first 100 ms.");
         for (var round = 0; round < TestRun.ChooseRoundCountByTier(defaultTier: 3, higherTiers: 7); round++)
         {
-            InjectFault(fault, _cluster.Leader);
+            InjectFault(fault, _cluster.LeaderId);
             RunClientsFor(1501); // An odd number: each time it happens at another moment of a round.
             ClearFault(fault);
             RunClientsFor(1500);
-            _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+            _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
         }
 
         _cluster.RunUntil(() =>
             _pendingRequests.All(request => request.Callback.Result is not null || request.Callback.Failure is not null)
         );
-        CollectResults(resubmit: false);
+        CollectResultsAndOptionallyResubmit(resubmit: false);
         Assert.Equal(_issuedIds.Count, _issuedIds.Distinct().Count());
         Assert.True(
             fault != "nothing"
@@ -59,29 +59,29 @@ public sealed class ConcurrentClientTests
         );
         Assert.True(
             fault is not ("nothing" or "the leader hands over" or "the leader restarts")
-                || (_unavailableCount, _outcomeUnknownCount) == (0, 0),
-            $"{_unavailableCount} were not done, {_outcomeUnknownCount} unknown."
+                || (_unavailableFailureCount, _outcomeUnknownCount) == (0, 0),
+            $"{_unavailableFailureCount} were not done, {_outcomeUnknownCount} unknown."
         );
     }
 
     [Fact]
     public void Remaining_clients_make_progress_after_most_clients_leave()
     {
-        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
         for (var i = 0; i < ClientCount; i++)
         {
-            SubmitRequest(new MemberId((i % 3) + 1));
+            SubmitNextIdsRequest(new MemberId((i % 3) + 1));
         }
 
         RunClientsFor(200);
-        _membersWithoutClients.AddRange([new MemberId(2), new MemberId(3)]);
+        _memberIdsWhoseClientsLeft.AddRange([new MemberId(2), new MemberId(3)]);
         RunClientsFor(50); // Until nobody waits who has left.
         var before = _issuedIds.Count;
         RunClientsFor(500);
         Assert.True(_issuedIds.Count - before > 100, $"{_issuedIds.Count - before} ids in half a second.");
     }
 
-    private void SubmitRequest(MemberId memberId) =>
+    private void SubmitNextIdsRequest(MemberId memberId) =>
         _pendingRequests.Add((memberId, _cluster.SubmitCommand(memberId, new NextIdsCommand("orders"))));
 
     private void RunClientsFor(int milliseconds)
@@ -89,11 +89,11 @@ public sealed class ConcurrentClientTests
         for (var end = _cluster.NowMicroseconds + (milliseconds * 1000L); _cluster.NowMicroseconds < end; )
         {
             _cluster.RunFor(1);
-            CollectResults(resubmit: true);
+            CollectResultsAndOptionallyResubmit(resubmit: true);
         }
     }
 
-    private void CollectResults(bool resubmit)
+    private void CollectResultsAndOptionallyResubmit(bool resubmit)
     {
         foreach (
             var (memberId, callback) in _pendingRequests
@@ -107,11 +107,11 @@ public sealed class ConcurrentClientTests
                 _issuedIds.Add(result.FirstIdOrOffset);
             }
 
-            _unavailableCount += callback.Failure?.Kind == FailureKind.Unavailable ? 1 : 0;
+            _unavailableFailureCount += callback.Failure?.Kind == FailureKind.Unavailable ? 1 : 0;
             _outcomeUnknownCount += callback.Failure?.Kind == FailureKind.OutcomeUnknown ? 1 : 0;
-            if (resubmit && !_membersWithoutClients.Contains(memberId))
+            if (resubmit && !_memberIdsWhoseClientsLeft.Contains(memberId))
             {
-                SubmitRequest(memberId);
+                SubmitNextIdsRequest(memberId);
             }
         }
     }
@@ -121,40 +121,40 @@ public sealed class ConcurrentClientTests
         switch (fault)
         {
             case "the leader is cut off":
-                _cluster.IsolatedMembers.Add(leader);
+                _cluster.IsolatedMemberIds.Add(leader);
                 break;
             case "the leader hands over":
                 _cluster.EnqueueInput(leader, new TransferLeadershipInput());
                 break;
             case "the leader's disk is full":
-                _cluster.EnqueueInput(leader, new FreeSpaceInput(false));
+                _cluster.EnqueueInput(leader, new FreeSpaceChangedInput(false));
                 break;
             case "the leader restarts":
-                RestartMember(leader);
+                RestartMemberAndResubmitRequests(leader);
                 break;
         }
     }
 
     /// <summary>Nobody answers the callers of a member that was killed: they ask again.</summary>
-    private void RestartMember(MemberId leader)
+    private void RestartMemberAndResubmitRequests(MemberId leader)
     {
-        _cluster.KillMember(leader);
+        _cluster.KillMemberWithPowerLoss(leader);
         var lostRequests = _pendingRequests.RemoveAll(request => request.MemberId == leader);
         _cluster.StartMember(leader);
         for (var i = 0; i < lostRequests; i++)
         {
-            SubmitRequest(leader);
+            SubmitNextIdsRequest(leader);
         }
     }
 
     private void ClearFault(string fault)
     {
-        _cluster.IsolatedMembers.Clear();
+        _cluster.IsolatedMemberIds.Clear();
         if (fault == "the leader's disk is full")
         {
             foreach (var id in new[] { 1, 2, 3 })
             {
-                _cluster.EnqueueInput(new MemberId(id), new FreeSpaceInput(true));
+                _cluster.EnqueueInput(new MemberId(id), new FreeSpaceChangedInput(true));
             }
         }
     }

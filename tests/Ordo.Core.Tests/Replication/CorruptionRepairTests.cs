@@ -17,14 +17,14 @@ public sealed class CorruptionRepairTests
     public CorruptionRepairTests()
     {
         _cluster = new ThreeMemberCluster(Guid.NewGuid(), _disks, TimeSpan.Zero);
-        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
         AllocateIds(count: 40);
     }
 
     [Fact]
     public void Corrupt_log_segment_is_replaced_by_a_snapshot_while_idle()
     {
-        var (follower, disk) = (_cluster.Follower, _disks[_cluster.Follower]);
+        var (follower, disk) = (_cluster.FirstFollowerId, _disks[_cluster.FirstFollowerId]);
         var (segment, term) = (
             disk.ListFiles().First(name => name.StartsWith("wal-", StringComparison.Ordinal)),
             _cluster[follower].Raft.Term
@@ -33,7 +33,7 @@ public sealed class CorruptionRepairTests
         _cluster.RunUntil(() => !disk.ListFiles().Contains(segment));
         Assert.Contains(disk.ListFiles(), IsSnapshotFileName);
 
-        _cluster.KillMember(follower);
+        _cluster.KillMemberWithPowerLoss(follower);
         _cluster.StartMember(follower);
         Assert.Equal((term, 40UL), (_cluster[follower].Raft.Term, _cluster[follower].State.Position));
     }
@@ -41,15 +41,15 @@ public sealed class CorruptionRepairTests
     [Fact]
     public void Corrupt_snapshot_is_rewritten_and_sent_to_the_lagging_follower()
     {
-        var (leader, laggingFollower) = (_cluster.Leader, _cluster.Follower);
-        _cluster.IsolatedMembers.Add(laggingFollower);
+        var (leader, laggingFollower) = (_cluster.LeaderId, _cluster.FirstFollowerId);
+        _cluster.IsolatedMemberIds.Add(laggingFollower);
         AllocateIds(count: 40);
-        _cluster.EnqueueInput(leader, new CorruptionInput("A reason to write one."));
+        _cluster.EnqueueInput(leader, new DiskCorruptionFoundInput("A reason to write one."));
         _cluster.RunUntil(() => _cluster[leader].Raft.LastCompactedIndex > _cluster[laggingFollower].Raft.LastIndex);
 
         var snapshot = _disks[leader].ListFiles().Single(IsSnapshotFileName);
         _disks[leader].FlipBits(snapshot, 100, 1);
-        _cluster.IsolatedMembers.Clear();
+        _cluster.IsolatedMemberIds.Clear();
         _cluster.RunUntil(() => _cluster[laggingFollower].State.Position == _cluster[leader].State.Position);
     }
 
@@ -57,7 +57,7 @@ public sealed class CorruptionRepairTests
     {
         for (; count > 0; count--)
         {
-            var callback = _cluster.SubmitCommand(_cluster.Leader, new NextIdsCommand("orders"));
+            var callback = _cluster.SubmitCommand(_cluster.LeaderId, new NextIdsCommand("orders"));
             _cluster.RunUntil(() => callback.Result is not null);
         }
 

@@ -11,12 +11,12 @@ public class GroupCommitPolicyTests
     [InlineData(7)]
     public void Commands_are_not_delayed_with_few_clients(int clientCount)
     {
-        var model = new LoadModel(commitLatencyUs: 500);
+        var model = new ClientLoadSimulation(commitLatencyUs: 500);
         model.AddClosedLoopClients(clientCount, resubmitDelayUs: 300);
 
         model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(0, model.MaxDelayUs);
+        Assert.Equal(0, model.MaxBatchingDelayUs);
     }
 
     [Theory]
@@ -25,7 +25,7 @@ public class GroupCommitPolicyTests
     [InlineData(256)]
     public void Closed_loop_clients_share_one_batch(int clientCount)
     {
-        var model = new LoadModel(commitLatencyUs: 500);
+        var model = new ClientLoadSimulation(commitLatencyUs: 500);
         model.AddClosedLoopClients(clientCount, resubmitDelayUs: 400, jitterUs: 150);
         model.RunFor(TimeSpan.FromSeconds(0.1));
 
@@ -38,7 +38,7 @@ public class GroupCommitPolicyTests
     [Fact]
     public void Batch_size_adapts_when_more_clients_arrive()
     {
-        var model = new LoadModel(commitLatencyUs: 500);
+        var model = new ClientLoadSimulation(commitLatencyUs: 500);
         model.AddClosedLoopClients(16, resubmitDelayUs: 400, jitterUs: 150);
         model.RunFor(TimeSpan.FromSeconds(1));
 
@@ -53,15 +53,15 @@ public class GroupCommitPolicyTests
     [Fact]
     public void Open_loop_clients_are_barely_delayed()
     {
-        var model = new LoadModel(commitLatencyUs: 500);
+        var model = new ClientLoadSimulation(commitLatencyUs: 500);
         model.AddOpenLoopArrivals(meanIntervalUs: 20, TimeSpan.FromSeconds(5));
 
         model.RunFor(TimeSpan.FromSeconds(5));
 
-        Assert.True(model.MeanDelayUs <= 10, $"Held for {model.MeanDelayUs:F1} us in the mean.");
+        Assert.True(model.MeanBatchingDelayUs <= 10, $"Held for {model.MeanBatchingDelayUs:F1} us in the mean.");
         Assert.True(
-            model.MaxDelayUs <= GroupCommitPolicy.MaxDelay.TotalMicroseconds,
-            $"Held for {model.MaxDelayUs} us."
+            model.MaxBatchingDelayUs <= GroupCommitPolicy.MaxBatchDelay.TotalMicroseconds,
+            $"Held for {model.MaxBatchingDelayUs} us."
         );
     }
 
@@ -78,11 +78,11 @@ public class GroupCommitPolicyTests
     {
         double CountCommands(bool useGroupCommit)
         {
-            var model = new LoadModel(commitLatencyUs, useGroupCommit);
+            var model = new ClientLoadSimulation(commitLatencyUs, useGroupCommit);
             model.AddClosedLoopClients(32, nearDelayUs, jitterUs: 50);
             model.AddClosedLoopClients(32, farDelayUs, jitterUs: 50);
             model.RunFor(TimeSpan.FromSeconds(10));
-            return model.CommandCount;
+            return model.SentCommandCount;
         }
 
         var (withGroupCommit, withoutGroupCommit) = (
@@ -98,7 +98,7 @@ public class GroupCommitPolicyTests
     [Fact]
     public void Delay_is_at_most_three_commit_latencies_after_the_load_drops()
     {
-        var model = new LoadModel(commitLatencyUs: 500);
+        var model = new ClientLoadSimulation(commitLatencyUs: 500);
         model.AddClosedLoopClients(64, resubmitDelayUs: 400, jitterUs: 150);
         model.RunFor(TimeSpan.FromSeconds(1));
 
@@ -107,23 +107,23 @@ public class GroupCommitPolicyTests
         model.AddClosedLoopClients(3, resubmitDelayUs: 300);
         model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.InRange(model.MaxDelayUs, 1, 1_500);
+        Assert.InRange(model.MaxBatchingDelayUs, 1, 1_500);
         Assert.True(model.DelayedCommandCount <= 20, $"{model.DelayedCommandCount} commands were held.");
     }
 
     /// <summary>
     /// Callers, a leader and flights that all take their times exactly; what happens at one time happens in one turn.
     /// </summary>
-    private sealed class LoadModel(long commitLatencyUs, bool useGroupCommit = true)
+    private sealed class ClientLoadSimulation(long commitLatencyUs, bool useGroupCommit = true)
     {
         private readonly GroupCommitPolicy _groupCommitPolicy = new(default);
-        private readonly SortedDictionary<long, List<LoadEvent>> _eventsByTime = [];
+        private readonly SortedDictionary<long, List<ArrivalOrCompletionEvent>> _eventsByTime = [];
         private readonly List<(long ArrivedAt, Client? Client)> _queuedCommands = [];
         private ulong _randomState = 1;
         private long _nowUs;
-        private long _inFlightCount;
+        private long _inFlightCommandCount;
         private long _batchCount;
-        private double _totalDelayUs;
+        private double _totalBatchingDelayUs;
 
         private sealed record Client(long ResubmitDelayUs, long JitterUs)
         {
@@ -132,17 +132,20 @@ public class GroupCommitPolicyTests
 
         private readonly List<Client> _clients = [];
 
-        private sealed record LoadEvent(Client? ArrivingClient, IReadOnlyList<Client?>? CompletedClients);
+        private sealed record ArrivalOrCompletionEvent(
+            Client? ArrivingClient,
+            IReadOnlyList<Client?>? CompletedClients
+        );
 
-        public double MeanBatchSize => (double)CommandCount / _batchCount;
+        public double MeanBatchSize => (double)SentCommandCount / _batchCount;
 
-        public double MeanDelayUs => _totalDelayUs / CommandCount;
+        public double MeanBatchingDelayUs => _totalBatchingDelayUs / SentCommandCount;
 
-        public long MaxDelayUs { get; private set; }
+        public long MaxBatchingDelayUs { get; private set; }
 
         public long DelayedCommandCount { get; private set; }
 
-        public long CommandCount { get; private set; }
+        public long SentCommandCount { get; private set; }
 
         public void AddClosedLoopClients(int clientCount, long resubmitDelayUs, long jitterUs = 0)
         {
@@ -150,7 +153,7 @@ public class GroupCommitPolicyTests
             {
                 var client = new Client(resubmitDelayUs, jitterUs);
                 _clients.Add(client);
-                Schedule(_nowUs + 1 + (17 * i), new LoadEvent(client, null));
+                Schedule(_nowUs + 1 + (17 * i), new ArrivalOrCompletionEvent(client, null));
             }
         }
 
@@ -162,15 +165,21 @@ public class GroupCommitPolicyTests
                 timeUs += 1 + NextRandom(2 * meanIntervalUs)
             )
             {
-                Schedule(timeUs, new LoadEvent(null, []));
-                _eventsByTime[timeUs].Add(new LoadEvent(new Client(-1, 0), null));
+                Schedule(timeUs, new ArrivalOrCompletionEvent(null, []));
+                _eventsByTime[timeUs].Add(new ArrivalOrCompletionEvent(new Client(-1, 0), null));
             }
         }
 
         public void StopClients() => _clients.ForEach(client => client.IsStopped = true);
 
         public void ResetStatistics() =>
-            (_batchCount, CommandCount, _totalDelayUs, MaxDelayUs, DelayedCommandCount) = (0, 0, 0, 0, 0);
+            (_batchCount, SentCommandCount, _totalBatchingDelayUs, MaxBatchingDelayUs, DelayedCommandCount) = (
+                0,
+                0,
+                0,
+                0,
+                0
+            );
 
         public void RunFor(TimeSpan duration)
         {
@@ -195,7 +204,7 @@ public class GroupCommitPolicyTests
             }
         }
 
-        private void HandleEvent(LoadEvent loadEvent)
+        private void HandleEvent(ArrivalOrCompletionEvent loadEvent)
         {
             if (loadEvent.ArrivingClient is { IsStopped: false } client)
             {
@@ -204,12 +213,12 @@ public class GroupCommitPolicyTests
 
             foreach (var completed in loadEvent.CompletedClients ?? [])
             {
-                _inFlightCount--;
+                _inFlightCommandCount--;
                 if (completed is { ResubmitDelayUs: >= 0, IsStopped: false })
                 {
                     Schedule(
                         _nowUs + completed.ResubmitDelayUs + NextRandom(completed.JitterUs),
-                        new LoadEvent(completed, null)
+                        new ArrivalOrCompletionEvent(completed, null)
                     );
                 }
             }
@@ -220,7 +229,11 @@ public class GroupCommitPolicyTests
             if (
                 (
                     useGroupCommit
-                    && _groupCommitPolicy.ShouldWait(new Instant(_nowUs), _inFlightCount, _queuedCommands.Count)
+                    && _groupCommitPolicy.ShouldHoldBatch(
+                        new Instant(_nowUs),
+                        _inFlightCommandCount,
+                        _queuedCommands.Count
+                    )
                 )
                 || _queuedCommands.Count == 0
             )
@@ -230,22 +243,22 @@ public class GroupCommitPolicyTests
 
             foreach (var (arrivedAt, _) in _queuedCommands)
             {
-                _totalDelayUs += _nowUs - arrivedAt;
+                _totalBatchingDelayUs += _nowUs - arrivedAt;
                 DelayedCommandCount += _nowUs > arrivedAt ? 1 : 0;
-                MaxDelayUs = Math.Max(MaxDelayUs, _nowUs - arrivedAt);
+                MaxBatchingDelayUs = Math.Max(MaxBatchingDelayUs, _nowUs - arrivedAt);
             }
 
             _batchCount++;
-            CommandCount += _queuedCommands.Count;
-            _inFlightCount += _queuedCommands.Count;
+            SentCommandCount += _queuedCommands.Count;
+            _inFlightCommandCount += _queuedCommands.Count;
             Schedule(
                 _nowUs + commitLatencyUs,
-                new LoadEvent(null, [.. _queuedCommands.Select(queued => queued.Client)])
+                new ArrivalOrCompletionEvent(null, [.. _queuedCommands.Select(queued => queued.Client)])
             );
             _queuedCommands.Clear();
         }
 
-        private void Schedule(long timeUs, LoadEvent loadEvent)
+        private void Schedule(long timeUs, ArrivalOrCompletionEvent loadEvent)
         {
             if (!_eventsByTime.TryGetValue(timeUs, out var list))
             {

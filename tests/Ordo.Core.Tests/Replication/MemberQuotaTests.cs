@@ -7,14 +7,14 @@ namespace Ordo.Replication.Tests;
 public sealed class MemberQuotaTests
 {
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
-    private static readonly Quotas SmallQuotas = new(MaxTopicBytes: 10_000, MaxTableBytes: 1_000_000);
+    private static readonly Quotas SmallQuotas = new(MaxTotalTopicBytes: 10_000, MaxNonTopicStateBytes: 1_000_000);
 
     private readonly ThreeMemberCluster _cluster = new(snapshotIntervalBytes: 1000);
 
     [Fact]
     public void Member_with_the_least_capacity_lowers_the_cluster_quotas()
     {
-        RestartWithCapacity(MemberIds[2], SmallQuotas);
+        RestartMemberWithQuotaCapacity(MemberIds[2], SmallQuotas);
 
         _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == SmallQuotas));
         var position = _cluster[MemberIds[0]].State.Position;
@@ -26,16 +26,16 @@ public sealed class MemberQuotaTests
     [Fact]
     public void Quotas_rise_only_after_the_smallest_member_returns_with_more_capacity()
     {
-        RestartWithCapacity(MemberIds[2], SmallQuotas);
+        RestartMemberWithQuotaCapacity(MemberIds[2], SmallQuotas);
         _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == SmallQuotas));
-        _cluster.KillMember(MemberIds[2]);
-        RestartWithCapacity(MemberIds[0], Quotas.Default);
-        RestartWithCapacity(MemberIds[1], Quotas.Default);
+        _cluster.KillMemberWithPowerLoss(MemberIds[2]);
+        RestartMemberWithQuotaCapacity(MemberIds[0], Quotas.Default);
+        RestartMemberWithQuotaCapacity(MemberIds[1], Quotas.Default);
 
         _cluster.RunFor(5000);
         Assert.Equal(SmallQuotas, _cluster[MemberIds[0]].State.Quotas.CurrentQuotas);
 
-        _cluster.QuotaCapacities.Clear();
+        _cluster.QuotaCapacityByMember.Clear();
         _cluster.StartMember(MemberIds[2]);
         _cluster.RunUntil(() => MemberIds.All(id => _cluster[id].State.Quotas.CurrentQuotas == Quotas.Default));
     }
@@ -43,10 +43,10 @@ public sealed class MemberQuotaTests
     [Fact]
     public void Snapshot_interval_grows_with_the_size_of_the_state()
     {
-        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
-        var leader = _cluster.Leader;
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
+        var leader = _cluster.LeaderId;
         Run(Enumerable.Range(0, 2000).Select(key => new NextIdsCommand("ids", IdempotencyKey: $"key-{key}")));
-        var snapshots = _cluster.SnapshotCount;
+        var snapshots = _cluster.TotalSnapshotsTaken;
 
         // These commands are about 30 times the configured interval, but less than the state.
         for (var round = 0; round < 30; round++)
@@ -54,7 +54,7 @@ public sealed class MemberQuotaTests
             Run(Enumerable.Repeat(new NextIdsCommand("ids"), 20));
         }
 
-        Assert.InRange(_cluster.SnapshotCount - snapshots, 0, MemberIds.Length);
+        Assert.InRange(_cluster.TotalSnapshotsTaken - snapshots, 0, MemberIds.Length);
 
         void Run(IEnumerable<Command> commands)
         {
@@ -63,10 +63,10 @@ public sealed class MemberQuotaTests
         }
     }
 
-    private void RestartWithCapacity(MemberId id, Quotas capacity)
+    private void RestartMemberWithQuotaCapacity(MemberId id, Quotas capacity)
     {
-        _cluster.KillMember(id);
-        _cluster.QuotaCapacities[id] = capacity;
+        _cluster.KillMemberWithPowerLoss(id);
+        _cluster.QuotaCapacityByMember[id] = capacity;
         _cluster.StartMember(id);
     }
 }

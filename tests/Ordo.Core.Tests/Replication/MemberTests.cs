@@ -16,7 +16,7 @@ public sealed class MemberTests
     public void Ids_are_consecutive_across_members()
     {
         var cluster = StartClusterWithLeader();
-        var callbacks = new List<RecordingCallback>();
+        var callbacks = new List<ResultRecordingCallback>();
         for (var i = 0; i < 30; i++)
         {
             callbacks.Add(cluster.SubmitCommand(new MemberId((i % 3) + 1), NextIdCommand));
@@ -36,7 +36,7 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader();
         var callbacks = Enumerable
             .Range(0, 100)
-            .Select(_ => cluster.SubmitCommand(cluster.Leader, NextIdCommand))
+            .Select(_ => cluster.SubmitCommand(cluster.LeaderId, NextIdCommand))
             .ToList();
         cluster.RunUntil(() => callbacks.All(callback => callback.Result is not null));
         Assert.Equal(
@@ -49,7 +49,7 @@ public sealed class MemberTests
     public void Command_without_a_leader_fails_as_unavailable_at_its_deadline()
     {
         var cluster = new ThreeMemberCluster();
-        cluster.IsolatedMembers.UnionWith([new(1), new(2), new(3)]);
+        cluster.IsolatedMemberIds.UnionWith([new(1), new(2), new(3)]);
         var callback = cluster.SubmitCommand(new MemberId(1), NextIdCommand, deadlineMs: 700);
         cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(FailureKind.Unavailable, callback.Failure!.Value.Kind);
@@ -59,17 +59,17 @@ public sealed class MemberTests
     public void Proposed_command_times_out_as_outcome_unknown_and_is_applied_once()
     {
         var cluster = StartClusterWithLeader();
-        var leader = cluster.Leader;
-        cluster.IsolatedMembers.Add(leader);
+        var leader = cluster.LeaderId;
+        cluster.IsolatedMemberIds.Add(leader);
         var callback = cluster.SubmitCommand(leader, NextIdCommand, deadlineMs: 100);
         cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(FailureKind.OutcomeUnknown, callback.Failure!.Value.Kind);
-        cluster.RunUntil(() => !cluster.Leader.IsNone);
-        cluster.IsolatedMembers.Clear();
-        var next = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
+        cluster.RunUntil(() => !cluster.LeaderId.IsNone);
+        cluster.IsolatedMemberIds.Clear();
+        var next = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
         cluster.RunUntil(() => next.Result is not null);
         cluster.RunFor(1500);
-        var last = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
+        var last = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
         cluster.RunUntil(() => last.Result is not null);
         Assert.Equal(3, last.Result!.Value.FirstIdOrOffset);
     }
@@ -78,12 +78,12 @@ public sealed class MemberTests
     public void Forwarded_command_survives_a_leader_crash_and_is_applied_once()
     {
         var cluster = StartClusterWithLeader();
-        var oldLeader = cluster.Leader;
-        var follower = cluster.Follower;
-        cluster.MembersWithStalledDisk.Add(oldLeader);
+        var oldLeader = cluster.LeaderId;
+        var follower = cluster.FirstFollowerId;
+        cluster.MemberIdsWithStalledDisk.Add(oldLeader);
         var callback = cluster.SubmitCommand(follower, NextIdCommand);
         cluster.RunFor(20);
-        cluster.KillMember(oldLeader);
+        cluster.KillMemberWithPowerLoss(oldLeader);
         cluster.EnqueueInput(new MemberId(1), new PeerDisconnectedInput(oldLeader));
         cluster.EnqueueInput(new MemberId(2), new PeerDisconnectedInput(oldLeader));
         cluster.EnqueueInput(new MemberId(3), new PeerDisconnectedInput(oldLeader));
@@ -98,12 +98,12 @@ public sealed class MemberTests
     public void Killed_member_recovers_its_state_with_a_new_incarnation()
     {
         var cluster = StartClusterWithLeader();
-        var victim = cluster.Leader;
+        var victim = cluster.LeaderId;
         var before = cluster.SubmitCommand(victim, NextIdCommand);
         cluster.RunUntil(() => before.Result is not null);
         var incarnation = cluster[victim].Incarnation;
-        cluster.KillMember(victim);
-        cluster.RunUntil(() => !cluster.Leader.IsNone);
+        cluster.KillMemberWithPowerLoss(victim);
+        cluster.RunUntil(() => !cluster.LeaderId.IsNone);
         cluster.StartMember(victim);
         Assert.True(cluster[victim].Incarnation > incarnation);
         var after = cluster.SubmitCommand(victim, NextIdCommand);
@@ -115,14 +115,14 @@ public sealed class MemberTests
     public void Linearizable_read_sees_acknowledged_writes_and_fails_on_an_isolated_leader()
     {
         var cluster = StartClusterWithLeader();
-        var write = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
+        var write = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
         cluster.RunUntil(() => write.Result is not null);
-        var read = cluster.SubmitRead(cluster.Follower, local: false);
+        var read = cluster.SubmitRead(cluster.FirstFollowerId, local: false);
         cluster.RunUntil(() => read.StatePositionAtRead is not null);
         Assert.Equal(1UL, read.StatePositionAtRead);
 
-        var isolatedLeader = cluster.Leader;
-        cluster.IsolatedMembers.Add(isolatedLeader);
+        var isolatedLeader = cluster.LeaderId;
+        cluster.IsolatedMemberIds.Add(isolatedLeader);
         var stale = cluster.SubmitRead(isolatedLeader, local: false, deadlineMs: 500);
         cluster.RunUntil(() => stale.Failure is not null);
         Assert.Null(stale.StatePositionAtRead);
@@ -134,21 +134,21 @@ public sealed class MemberTests
     public void Lagging_member_restores_idempotency_keys_from_a_snapshot()
     {
         var cluster = StartClusterWithLeader(snapshotIntervalBytes: 4096);
-        var laggingFollower = cluster.Follower;
-        cluster.IsolatedMembers.Add(laggingFollower);
+        var laggingFollower = cluster.FirstFollowerId;
+        cluster.IsolatedMemberIds.Add(laggingFollower);
         cluster.RunFor(1500); // By now the leader keeps nothing for it any more.
-        var original = cluster.SubmitCommand(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "k1"));
+        var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => original.Result is not null);
         for (var i = 0; i < 300; i++)
         {
-            var filler = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
+            var filler = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
             cluster.RunUntil(() => filler.Result is not null);
         }
 
-        Assert.InRange(cluster[cluster.Leader].Raft.LastCompactedIndex.Value, 100, 400);
-        cluster.IsolatedMembers.Clear();
-        cluster.RunUntil(() => cluster[laggingFollower].State.Position == cluster[cluster.Leader].State.Position);
-        Assert.Equal(cluster[cluster.Leader].State.Hash, cluster[laggingFollower].State.Hash);
+        Assert.InRange(cluster[cluster.LeaderId].Raft.LastCompactedIndex.Value, 100, 400);
+        cluster.IsolatedMemberIds.Clear();
+        cluster.RunUntil(() => cluster[laggingFollower].State.Position == cluster[cluster.LeaderId].State.Position);
+        Assert.Equal(cluster[cluster.LeaderId].State.Hash, cluster[laggingFollower].State.Hash);
         var retry = cluster.SubmitCommand(laggingFollower, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => retry.Result is not null);
         Assert.Equal(original.Result!.Value.FirstIdOrOffset, retry.Result!.Value.FirstIdOrOffset);
@@ -159,12 +159,12 @@ public sealed class MemberTests
     public void Read_index_reply_for_an_earlier_incarnation_is_ignored()
     {
         var cluster = StartClusterWithLeader();
-        var (leader, follower) = (cluster.Leader, cluster.Follower);
-        cluster.ShouldIntercept = message => message is ReadIndexReply;
+        var (leader, follower) = (cluster.LeaderId, cluster.FirstFollowerId);
+        cluster.ShouldInterceptMessage = message => message is ReadIndexReply;
         cluster.SubmitRead(follower, local: false);
         cluster.RunUntil(() => cluster.InterceptedMessages.Count > 0);
         var lateReply = cluster.InterceptedMessages[0];
-        cluster.KillMember(follower);
+        cluster.KillMemberWithPowerLoss(follower);
         cluster.StartMember(follower);
         cluster.RunUntil(() => cluster[follower].Raft.Leader == leader);
 
@@ -173,7 +173,7 @@ public sealed class MemberTests
         cluster.EnqueueInput(follower, new PeerMessageInput(leader, lateReply));
         cluster.RunFor(50);
         Assert.Null(read.StatePositionAtRead);
-        cluster.ShouldIntercept = _ => false;
+        cluster.ShouldInterceptMessage = _ => false;
         cluster.RunUntil(() => read.StatePositionAtRead is not null);
     }
 
@@ -181,13 +181,13 @@ public sealed class MemberTests
     public void Leader_with_a_full_disk_is_unavailable_and_transfers_leadership()
     {
         var cluster = StartClusterWithLeader();
-        var fullMember = cluster.Leader;
-        cluster.EnqueueInput(fullMember, new FreeSpaceInput(HasFreeSpace: false));
+        var fullMember = cluster.LeaderId;
+        cluster.EnqueueInput(fullMember, new FreeSpaceChangedInput(HasFreeSpace: false));
         var failed = cluster.SubmitCommand(fullMember, NextIdCommand);
         cluster.RunUntil(() => failed.Failure is not null);
         Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
-        cluster.RunUntil(() => !cluster.Leader.IsNone && cluster.Leader != fullMember);
-        var succeeded = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
+        cluster.RunUntil(() => !cluster.LeaderId.IsNone && cluster.LeaderId != fullMember);
+        var succeeded = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
         cluster.RunUntil(() => succeeded.Result is not null);
     }
 
@@ -195,14 +195,14 @@ public sealed class MemberTests
     public void Malformed_forwarded_command_is_not_appended_to_the_log()
     {
         var cluster = StartClusterWithLeader();
-        var before = cluster[cluster.Leader].Raft.LastIndex;
+        var before = cluster[cluster.LeaderId].Raft.LastIndex;
         cluster.EnqueueInput(
-            cluster.Leader,
-            new PeerMessageInput(cluster.Follower, new ForwardedCommands(99, 1, [new byte[] { 1, 2, 3 }]))
+            cluster.LeaderId,
+            new PeerMessageInput(cluster.FirstFollowerId, new ForwardedCommands(99, 1, [new byte[] { 1, 2, 3 }]))
         );
         cluster.RunFor(100);
-        Assert.Equal(before, cluster[cluster.Leader].Raft.LastIndex);
-        var succeeded = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
+        Assert.Equal(before, cluster[cluster.LeaderId].Raft.LastIndex);
+        var succeeded = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
         cluster.RunUntil(() => succeeded.Result is not null);
     }
 
@@ -210,7 +210,7 @@ public sealed class MemberTests
     public void Stop_fails_all_pending_commands_and_reads()
     {
         var cluster = new ThreeMemberCluster();
-        cluster.IsolatedMembers.UnionWith([new(1), new(2), new(3)]);
+        cluster.IsolatedMemberIds.UnionWith([new(1), new(2), new(3)]);
         cluster.SubmitCommand(new MemberId(1), NextIdCommand);
         cluster.SubmitRead(new MemberId(1), local: false);
         cluster.RunFor(5);
@@ -223,15 +223,15 @@ public sealed class MemberTests
     public void Publish_is_unavailable_until_all_members_support_topics()
     {
         var cluster = StartClusterWithLeader();
-        var (publisher, others) = (cluster.Follower, GetPeers(cluster.Follower));
-        var last = cluster[cluster.Leader].Raft.LastIndex;
+        var (publisher, others) = (cluster.FirstFollowerId, GetOtherMemberIds(cluster.FirstFollowerId));
+        var last = cluster[cluster.LeaderId].Raft.LastIndex;
         AssertUnavailable($"Member {others[0]} was not seen since this one has started.");
-        ReportFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[0]);
-        ReportFeatureLevel(cluster, publisher, FeatureLevel.Initial, others[1]);
+        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[0]);
+        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.Initial, others[1]);
         AssertUnavailable($"Member {others[1]} runs a version that knows no topics.");
-        Assert.Equal(last, cluster[cluster.Leader].Raft.LastIndex);
+        Assert.Equal(last, cluster[cluster.LeaderId].Raft.LastIndex);
 
-        ReportFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[1]); // It was updated, and has greeted again.
+        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[1]); // It was updated, and has greeted again.
         var published = cluster.SubmitCommand(publisher, PublishNewsCommand);
         cluster.RunUntil(() => published.Result is not null);
         Assert.Equal(1, published.Result!.Value.FirstIdOrOffset);
@@ -249,8 +249,8 @@ public sealed class MemberTests
     public void Feature_level_is_raised_once_for_many_publishes_and_survives_a_restart()
     {
         var cluster = StartClusterWithLeader();
-        var publisher = cluster.Follower;
-        ReportFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, GetPeers(publisher));
+        var publisher = cluster.FirstFollowerId;
+        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, GetOtherMemberIds(publisher));
         var published = Enumerable
             .Range(0, 100)
             .Select(_ => cluster.SubmitCommand(publisher, PublishNewsCommand))
@@ -262,7 +262,7 @@ public sealed class MemberTests
         );
         Assert.Equal(101UL, cluster[publisher].State.Position);
 
-        cluster.KillMember(publisher);
+        cluster.KillMemberWithPowerLoss(publisher);
         cluster.StartMember(publisher);
         Assert.Equal(FeatureLevel.Topics, cluster[publisher].State.ClusterFeatureLevel.Current);
     }
@@ -271,14 +271,20 @@ public sealed class MemberTests
     public void Followers_apply_a_publish_without_waiting_for_a_heartbeat()
     {
         var cluster = StartClusterWithLeader();
-        ReportFeatureLevel(cluster, cluster.Leader, FeatureLevel.MaxSupported, GetPeers(cluster.Leader));
+        EnqueueHandshakesWithFeatureLevel(
+            cluster,
+            cluster.LeaderId,
+            FeatureLevel.MaxSupported,
+            GetOtherMemberIds(cluster.LeaderId)
+        );
         for (var message = 1; message <= 3; message++)
         {
-            var published = cluster.SubmitCommand(cluster.Leader, PublishNewsCommand);
+            var published = cluster.SubmitCommand(cluster.LeaderId, PublishNewsCommand);
             cluster.RunUntil(() => published.Result is not null);
             var startedAt = cluster.NowMicroseconds;
             cluster.RunUntil(() =>
-                GetPeers(cluster.Leader).All(id => cluster[id].State.Topics.Find("news")?.LastOffset == message)
+                GetOtherMemberIds(cluster.LeaderId)
+                    .All(id => cluster[id].State.Topics.Find("news")?.LastOffset == message)
             );
             Assert.InRange(cluster.NowMicroseconds - startedAt, 0, 2000); // No heartbeat has to come first.
         }
@@ -290,30 +296,33 @@ public sealed class MemberTests
     public void One_clock_skewed_by_a_year_does_not_expire_idempotency_keys(int days)
     {
         var cluster = StartClusterWithLeader();
-        var original = cluster.SubmitCommand(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
+        var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => original.Result is not null);
-        foreach (var skewedMember in new[] { cluster.Follower, cluster.Leader })
+        foreach (var skewedMember in new[] { cluster.FirstFollowerId, cluster.LeaderId })
         {
-            cluster.KillMember(skewedMember);
-            cluster.ClockSkews.Clear();
-            cluster.ClockSkews[skewedMember] = TimeSpan.FromDays(days);
-            cluster.RunUntil(() => !cluster.Leader.IsNone);
+            cluster.KillMemberWithPowerLoss(skewedMember);
+            cluster.WallClockSkewByMember.Clear();
+            cluster.WallClockSkewByMember[skewedMember] = TimeSpan.FromDays(days);
+            cluster.RunUntil(() => !cluster.LeaderId.IsNone);
             cluster.StartMember(skewedMember);
             var callback = cluster.SubmitCommand(skewedMember, NextIdCommand);
             cluster.RunUntil(() => callback.Result is not null);
             cluster.RunFor(600); // By now it has heard the leader.
         }
 
-        var retry = cluster.SubmitCommand(cluster.Follower, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
+        var retry = cluster.SubmitCommand(
+            cluster.FirstFollowerId,
+            new NextIdsCommand("orders", IdempotencyKey: "order-1")
+        );
         cluster.RunUntil(() => retry.Result is not null);
         Assert.Equal((1, true), (retry.Result!.Value.FirstIdOrOffset, retry.Result!.Value.IsReplayed));
         Assert.InRange(
-            cluster[cluster.Leader].State.ClusterTimeMs - ThreeMemberCluster.StartUnixMs,
+            cluster[cluster.LeaderId].State.ClusterTimeMs - ThreeMemberCluster.StartUnixMs,
             0,
             cluster.NowMicroseconds / 1000
         ); // Nor does the cluster's time stand still.
         Assert.InRange(
-            GetClusterTimeMs(cluster) - ThreeMemberCluster.StartUnixMs,
+            SubmitCommandAndGetClusterTimeMs(cluster) - ThreeMemberCluster.StartUnixMs,
             (cluster.NowMicroseconds / 1000) - 5000,
             cluster.NowMicroseconds / 1000
         );
@@ -323,27 +332,35 @@ public sealed class MemberTests
     public void Cluster_time_follows_a_quorum_of_clocks_after_a_full_restart()
     {
         var cluster = StartClusterWithLeader();
-        var original = cluster.SubmitCommand(cluster.Leader, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
+        var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => original.Result is not null);
-        var before = cluster[cluster.Leader].State.ClusterTimeMs;
+        var before = cluster[cluster.LeaderId].State.ClusterTimeMs;
         cluster.RunFor(2000); // Everybody has noted how old the cluster is.
-        RestartAllAfterDays(cluster, 0.5, 0.5, 400);
-        Assert.InRange(TimeSpan.FromMilliseconds(GetClusterTimeMs(cluster) - before).TotalDays, 0.5, 0.501);
-        RestartAllAfterDays(cluster, -300, -300, -300); // All clocks are set back: the cluster gets older from where it was.
-        Assert.InRange(TimeSpan.FromMilliseconds(GetClusterTimeMs(cluster) - before).TotalDays, 0.5, 0.501);
+        RestartAllWithClocksShiftedByDays(cluster, 0.5, 0.5, 400);
+        Assert.InRange(
+            TimeSpan.FromMilliseconds(SubmitCommandAndGetClusterTimeMs(cluster) - before).TotalDays,
+            0.5,
+            0.501
+        );
+        RestartAllWithClocksShiftedByDays(cluster, -300, -300, -300); // All clocks are set back: the cluster gets older from where it was.
+        Assert.InRange(
+            TimeSpan.FromMilliseconds(SubmitCommandAndGetClusterTimeMs(cluster) - before).TotalDays,
+            0.5,
+            0.501
+        );
         cluster.RunFor(60_000);
         Assert.InRange(
-            TimeSpan.FromMilliseconds(GetClusterTimeMs(cluster) - before).TotalSeconds,
+            TimeSpan.FromMilliseconds(SubmitCommandAndGetClusterTimeMs(cluster) - before).TotalSeconds,
             (0.5 * 86_400) + 55,
             (0.5 * 86_400) + 90
         );
     }
 
-    private static MemberId[] GetPeers(MemberId member) =>
+    private static MemberId[] GetOtherMemberIds(MemberId member) =>
         [.. Enumerable.Range(1, 3).Select(id => new MemberId(id)).Where(id => id != member)];
 
     /// <summary>Members have greeted another one, and told it what they know.</summary>
-    private static void ReportFeatureLevel(
+    private static void EnqueueHandshakesWithFeatureLevel(
         ThreeMemberCluster cluster,
         MemberId to,
         int level,
@@ -352,7 +369,7 @@ public sealed class MemberTests
         Array.ForEach(members, member =>
             cluster.EnqueueInput(
                 to,
-                new HandshakeInput(
+                new HandshakeReceivedInput(
                     new Handshake(
                         member,
                         to,
@@ -365,13 +382,14 @@ public sealed class MemberTests
         );
 
     /// <summary>All members stop, and start again when their clocks show so many days more.</summary>
-    private static void RestartAllAfterDays(ThreeMemberCluster cluster, params double[] days)
+    private static void RestartAllWithClocksShiftedByDays(ThreeMemberCluster cluster, params double[] days)
     {
         for (var index = 0; index < days.Length; index++)
         {
             var member = new MemberId(index + 1);
-            cluster.KillMember(member);
-            cluster.ClockSkews[member] = cluster.ClockSkews.GetValueOrDefault(member) + TimeSpan.FromDays(days[index]);
+            cluster.KillMemberWithPowerLoss(member);
+            cluster.WallClockSkewByMember[member] =
+                cluster.WallClockSkewByMember.GetValueOrDefault(member) + TimeSpan.FromDays(days[index]);
         }
 
         foreach (var member in Enumerable.Range(1, days.Length))
@@ -379,20 +397,20 @@ public sealed class MemberTests
             cluster.StartMember(new MemberId(member));
         }
 
-        cluster.RunUntil(() => !cluster.Leader.IsNone);
+        cluster.RunUntil(() => !cluster.LeaderId.IsNone);
     }
 
-    private static long GetClusterTimeMs(ThreeMemberCluster cluster)
+    private static long SubmitCommandAndGetClusterTimeMs(ThreeMemberCluster cluster)
     {
-        var callback = cluster.SubmitCommand(cluster.Leader, NextIdCommand);
+        var callback = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
         cluster.RunUntil(() => callback.Result is not null);
-        return cluster[cluster.Leader].State.ClusterTimeMs;
+        return cluster[cluster.LeaderId].State.ClusterTimeMs;
     }
 
     private static ThreeMemberCluster StartClusterWithLeader(long snapshotIntervalBytes = 16 * 1024 * 1024)
     {
         var cluster = new ThreeMemberCluster(snapshotIntervalBytes);
-        cluster.RunUntil(() => !cluster.Leader.IsNone && cluster[cluster.Leader].Raft.CommitIndex.Value > 0);
+        cluster.RunUntil(() => !cluster.LeaderId.IsNone && cluster[cluster.LeaderId].Raft.CommitIndex.Value > 0);
         return cluster;
     }
 }

@@ -10,80 +10,80 @@ public sealed class ReconfigurationTests
 
     public ReconfigurationTests()
     {
-        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
         _cluster.RunFor(1500); // Everybody has told how it stands.
     }
 
-    private MemberId[] Followers =>
-        [.. _cluster.Configuration.Members.Select(entry => entry.Id).Where(id => id != _cluster.Leader)];
+    private MemberId[] FollowerIds =>
+        [.. _cluster.Configuration.Members.Select(entry => entry.Id).Where(id => id != _cluster.LeaderId)];
 
     [Fact]
     public void Change_requires_support_from_all_remaining_members()
     {
-        var (remaining, removed) = (Followers[0], Followers[1]);
+        var (remaining, removed) = (FollowerIds[0], FollowerIds[1]);
         Assert.Contains(
             $"Member {remaining} was not seen",
-            GetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
+            RequestChangeAndGetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
             StringComparison.Ordinal
         );
         SendHandshakeToLeader(remaining, FeatureLevel.Topics);
         Assert.Contains(
             $"Member {remaining} runs a version whose members cannot change",
-            GetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
+            RequestChangeAndGetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
             StringComparison.Ordinal
         );
         SendHandshakeToLeader(remaining, FeatureLevel.MembershipChanges);
         Assert.Null(RequestMembershipChange(new MembershipChange.RemoveMember(removed.Value)).Failure);
-        Assert.Equal(2, _cluster[_cluster.Leader].Configuration.Members.Count);
+        Assert.Equal(2, _cluster[_cluster.LeaderId].Configuration.Members.Count);
     }
 
     [Fact]
     public void Rejects_a_change_that_would_lose_the_quorum()
     {
-        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
-        var unreachable = Followers[0];
-        _cluster.IsolatedMembers.Add(unreachable);
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        var unreachable = FollowerIds[0];
+        _cluster.IsolatedMemberIds.Add(unreachable);
         _cluster.RunFor(2500);
         Assert.Contains(
             $"{unreachable} cannot be heard",
-            GetRejectionReason(new MembershipChange.RemoveMember(Followers[1].Value)),
+            RequestChangeAndGetRejectionReason(new MembershipChange.RemoveMember(FollowerIds[1].Value)),
             StringComparison.Ordinal
         );
         Assert.Contains(
             "is there with its directory",
-            GetRejectionReason(new MembershipChange.ReplaceMember(Followers[1].Value)),
+            RequestChangeAndGetRejectionReason(new MembershipChange.ReplaceMember(FollowerIds[1].Value)),
             StringComparison.Ordinal
         );
         Assert.Null(RequestMembershipChange(new MembershipChange.ReplaceMember(unreachable.Value)).Failure);
-        Assert.True(_cluster[_cluster.Leader].Configuration[unreachable.Value]!.IsWaitingToJoin);
+        Assert.True(_cluster[_cluster.LeaderId].Configuration[unreachable.Value]!.IsWaitingToJoin);
     }
 
     [Fact]
     public void Follower_redirects_to_the_leader_and_a_concurrent_change_fails()
     {
-        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
-        var callback = new RecordingCallback();
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        var callback = new ResultRecordingCallback();
         _cluster.EnqueueInput(
-            _cluster.Follower,
+            _cluster.FirstFollowerId,
             new MembershipChangeInput(callback, new MembershipChange.RemoveMember(1), Principal.System)
         );
         _cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(
             new Failure(
                 FailureKind.Unavailable,
-                $"Member {_cluster.Leader} leads, and this one does not. Send the request there."
+                $"Member {_cluster.LeaderId} leads, and this one does not. Send the request there."
             ),
             callback.Failure
         );
 
-        var (first, second) = (new RecordingCallback(), new RecordingCallback());
+        var (first, second) = (new ResultRecordingCallback(), new ResultRecordingCallback());
         _cluster.EnqueueInput(
-            _cluster.Leader,
-            new MembershipChangeInput(first, new MembershipChange.RemoveMember(Followers[0].Value), Principal.System)
+            _cluster.LeaderId,
+            new MembershipChangeInput(first, new MembershipChange.RemoveMember(FollowerIds[0].Value), Principal.System)
         );
         _cluster.EnqueueInput(
-            _cluster.Leader,
-            new MembershipChangeInput(second, new MembershipChange.RemoveMember(Followers[1].Value), Principal.System)
+            _cluster.LeaderId,
+            new MembershipChangeInput(second, new MembershipChange.RemoveMember(FollowerIds[1].Value), Principal.System)
         );
         _cluster.RunUntil(() => first.Result is not null && second.Failure is not null);
         Assert.Contains(
@@ -96,18 +96,22 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Pending_change_fails_as_outcome_unknown_when_the_leader_changes()
     {
-        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
-        var (leader, callback) = (_cluster.Leader, new RecordingCallback());
-        _cluster.ShouldIntercept = _ => true; // Nothing arrives any more.
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        var (leader, callback) = (_cluster.LeaderId, new ResultRecordingCallback());
+        _cluster.ShouldInterceptMessage = _ => true; // Nothing arrives any more.
         _cluster.EnqueueInput(
             leader,
-            new MembershipChangeInput(callback, new MembershipChange.RemoveMember(Followers[0].Value), Principal.System)
+            new MembershipChangeInput(
+                callback,
+                new MembershipChange.RemoveMember(FollowerIds[0].Value),
+                Principal.System
+            )
         );
         _cluster.RunFor(5);
-        _cluster.IsolatedMembers.Add(leader);
-        _cluster.ShouldIntercept = _ => false;
-        _cluster.RunUntil(() => !_cluster.Leader.IsNone);
-        _cluster.IsolatedMembers.Clear();
+        _cluster.IsolatedMemberIds.Add(leader);
+        _cluster.ShouldInterceptMessage = _ => false;
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
+        _cluster.IsolatedMemberIds.Clear();
         _cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(FailureKind.OutcomeUnknown, callback.Failure!.Value.Kind);
     }
@@ -115,9 +119,9 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Only_one_corrupt_member_is_replaced_automatically_at_a_time()
     {
-        Array.ForEach(Followers, other => SendHandshakeToLeader(other, FeatureLevel.MaxSupported));
-        var (leader, first, second) = (_cluster.Leader, Followers[0], Followers[1]);
-        _cluster.IsolatedMembers.Add(first);
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MaxSupported));
+        var (leader, first, second) = (_cluster.LeaderId, FollowerIds[0], FollowerIds[1]);
+        _cluster.IsolatedMemberIds.Add(first);
         SendHandshakeToLeader(first, FeatureLevel.MaxSupported, isCorrupt: true);
         _cluster.RunUntil(() => _cluster[leader].Configuration[first.Value]!.IsWaitingToJoin);
 
@@ -128,30 +132,30 @@ public sealed class ReconfigurationTests
 
     private void SendHandshakeToLeader(MemberId member, int level, bool isCorrupt = false) =>
         _cluster.EnqueueInput(
-            _cluster.Leader,
-            new HandshakeInput(
+            _cluster.LeaderId,
+            new HandshakeReceivedInput(
                 new Handshake(
                     member,
-                    _cluster.Leader,
+                    _cluster.LeaderId,
                     _cluster.Configuration[member.Value]!.DirectoryId,
                     _cluster.Configuration,
                     MaxFeatureLevel: level,
-                    IsCorrupt: isCorrupt
+                    IsSenderDirectoryCorrupt: isCorrupt
                 )
             )
         );
 
-    private string GetRejectionReason(MembershipChange change)
+    private string RequestChangeAndGetRejectionReason(MembershipChange change)
     {
         var failure = RequestMembershipChange(change).Failure!.Value;
         Assert.Equal(FailureKind.Rejected, failure.Kind);
         return failure.Reason;
     }
 
-    private RecordingCallback RequestMembershipChange(MembershipChange change)
+    private ResultRecordingCallback RequestMembershipChange(MembershipChange change)
     {
-        var callback = new RecordingCallback();
-        _cluster.EnqueueInput(_cluster.Leader, new MembershipChangeInput(callback, change, Principal.System));
+        var callback = new ResultRecordingCallback();
+        _cluster.EnqueueInput(_cluster.LeaderId, new MembershipChangeInput(callback, change, Principal.System));
         _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
         return callback;
     }

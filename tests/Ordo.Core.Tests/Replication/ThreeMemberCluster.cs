@@ -7,7 +7,7 @@ using Ordo.Storage;
 namespace Ordo.Replication.Tests;
 
 /// <summary>What became of one command or read of a test.</summary>
-internal sealed class RecordingCallback : ICommandCallback, IReadCallback
+internal sealed class ResultRecordingCallback : ICommandCallback, IStateReadCallback
 {
     public CommandResult? Result { get; private set; }
 
@@ -68,7 +68,7 @@ internal sealed class ThreeMemberCluster
         );
         _disks = disks;
         _snapshotIntervalBytes = snapshotIntervalBytes;
-        ClockSkews = MemberIds.ToDictionary(id => id, _ => clockSkew);
+        WallClockSkewByMember = MemberIds.ToDictionary(id => id, _ => clockSkew);
         foreach (var id in MemberIds)
         {
             StartMember(id);
@@ -78,32 +78,32 @@ internal sealed class ThreeMemberCluster
     public long NowMicroseconds { get; private set; } = 1_000_000;
 
     /// <summary>Members whose messages are lost, both ways.</summary>
-    public HashSet<MemberId> IsolatedMembers { get; } = [];
+    public HashSet<MemberId> IsolatedMemberIds { get; } = [];
 
     /// <summary>Members whose flushes do not end.</summary>
-    public HashSet<MemberId> MembersWithStalledDisk { get; } = [];
+    public HashSet<MemberId> MemberIdsWithStalledDisk { get; } = [];
 
     /// <summary>Which messages stay on their way: they are kept in <see cref="InterceptedMessages"/>.</summary>
-    public Predicate<PeerMessage> ShouldIntercept { get; set; } = _ => false;
+    public Predicate<PeerMessage> ShouldInterceptMessage { get; set; } = _ => false;
 
     /// <summary>The capacity with which a member starts next, where it is not the default.</summary>
-    public Dictionary<MemberId, Quotas> QuotaCapacities { get; } = [];
+    public Dictionary<MemberId, Quotas> QuotaCapacityByMember { get; } = [];
 
     /// <summary>How many snapshots all members together have taken.</summary>
-    public int SnapshotCount { get; private set; }
+    public int TotalSnapshotsTaken { get; private set; }
 
     public List<PeerMessage> InterceptedMessages { get; } = [];
 
     public Member this[MemberId id] => _runningMembers[id].Member;
 
-    public MemberId Leader =>
+    public MemberId LeaderId =>
         _runningMembers.Keys.FirstOrDefault(id =>
-            !IsolatedMembers.Contains(id) && _runningMembers[id].Member.Raft.Role == RaftRole.Leader
+            !IsolatedMemberIds.Contains(id) && _runningMembers[id].Member.Raft.Role == RaftRole.Leader
         );
 
-    public MemberId Follower =>
+    public MemberId FirstFollowerId =>
         _runningMembers.Keys.First(id =>
-            !IsolatedMembers.Contains(id) && _runningMembers[id].Member.Raft.Role == RaftRole.Follower
+            !IsolatedMemberIds.Contains(id) && _runningMembers[id].Member.Raft.Role == RaftRole.Follower
         );
 
     public ClusterConfiguration Configuration { get; }
@@ -125,8 +125,8 @@ internal sealed class ThreeMemberCluster
                 HeartbeatInterval = TimeSpan.FromMilliseconds(50),
             },
             SnapshotIntervalBytes = _snapshotIntervalBytes,
-            SnapshotCatchUpEntries = 10,
-            QuotaCapacity = QuotaCapacities.GetValueOrDefault(id, Quotas.Default),
+            MaxEntriesRetainedAfterSnapshot = 10,
+            QuotaCapacity = QuotaCapacityByMember.GetValueOrDefault(id, Quotas.Default),
         };
         _runningMembers[id] = (
             new Member(options, storage.RecoveredState, (ulong)id.Value, GetStepTime(id)),
@@ -136,22 +136,22 @@ internal sealed class ThreeMemberCluster
     }
 
     /// <summary>How far the wall clock of a member is off.</summary>
-    public Dictionary<MemberId, TimeSpan> ClockSkews { get; }
+    public Dictionary<MemberId, TimeSpan> WallClockSkewByMember { get; }
 
     private StepTime GetStepTime(MemberId id) =>
         new(
             new Instant(NowMicroseconds),
-            StartUnixMs + (NowMicroseconds / 1000) + (long)ClockSkews.GetValueOrDefault(id).TotalMilliseconds
+            StartUnixMs + (NowMicroseconds / 1000) + (long)WallClockSkewByMember.GetValueOrDefault(id).TotalMilliseconds
         );
 
-    public void KillMember(MemberId id)
+    public void KillMemberWithPowerLoss(MemberId id)
     {
         _runningMembers.Remove(id);
         _pendingInputsByMember[id].Clear();
         _disks[id].SimulatePowerLoss(new SeededRandom(1));
     }
 
-    public RecordingCallback SubmitCommand(
+    public ResultRecordingCallback SubmitCommand(
         MemberId id,
         Command command,
         SessionRequestId? sessionRequestId = null,
@@ -159,10 +159,10 @@ internal sealed class ThreeMemberCluster
         Principal? principal = null
     )
     {
-        var callback = new RecordingCallback();
+        var callback = new ResultRecordingCallback();
         _pendingInputsByMember[id]
             .Add(
-                new SubmitInput(
+                new SubmitCommandInput(
                     callback,
                     command,
                     sessionRequestId,
@@ -173,9 +173,9 @@ internal sealed class ThreeMemberCluster
         return callback;
     }
 
-    public RecordingCallback SubmitRead(MemberId id, bool local, int deadlineMs = 5000)
+    public ResultRecordingCallback SubmitRead(MemberId id, bool local, int deadlineMs = 5000)
     {
-        var callback = new RecordingCallback();
+        var callback = new ResultRecordingCallback();
         _pendingInputsByMember[id]
             .Add(new ReadInput(callback, local, new Instant(NowMicroseconds) + TimeSpan.FromMilliseconds(deadlineMs)));
         return callback;
@@ -218,24 +218,30 @@ internal sealed class ThreeMemberCluster
         _pendingInputsByMember[id].Clear();
         var effects = running.Member.Step(GetStepTime(id), inputs);
         running.Member.EndStep();
-        SnapshotCount += effects.SnapshotToSave is null ? 0 : 1;
+        TotalSnapshotsTaken += effects.SnapshotToSave is null ? 0 : 1;
         PersistRecord(id, running.Storage, effects);
-        foreach (var job in running.Snapshots.GetReadJobs(effects).Concat(running.Snapshots.GetWriteJobs(effects)))
+        foreach (
+            var job in running.Snapshots.GetReadAndScrubJobs(effects).Concat(running.Snapshots.GetWriteJobs(effects))
+        )
         {
             job();
         }
 
         foreach (var (to, message) in effects.MessagesToSend)
         {
-            if (ShouldIntercept(message))
+            if (ShouldInterceptMessage(message))
             {
                 InterceptedMessages.Add(message);
             }
-            else if (!IsolatedMembers.Contains(id) && !IsolatedMembers.Contains(to) && _runningMembers.ContainsKey(to))
+            else if (
+                !IsolatedMemberIds.Contains(id)
+                && !IsolatedMemberIds.Contains(to)
+                && _runningMembers.ContainsKey(to)
+            )
             {
                 var writer = new ByteWriter();
-                MessageCodec.Write(writer, message);
-                _pendingInputsByMember[to].Add(new PeerMessageInput(id, MessageCodec.TryRead(writer.ToArray())!));
+                PeerMessageCodec.Write(writer, message);
+                _pendingInputsByMember[to].Add(new PeerMessageInput(id, PeerMessageCodec.TryRead(writer.ToArray())!));
             }
         }
 
@@ -247,13 +253,17 @@ internal sealed class ThreeMemberCluster
 
     private void PersistRecord(MemberId id, MemberStorage storage, MemberEffects effects)
     {
-        if (effects.RecordToPersist is { } record && !MembersWithStalledDisk.Contains(id))
+        if (effects.RecordToPersist is { } record && !MemberIdsWithStalledDisk.Contains(id))
         {
             Assert.True(storage.TryWriteRecord(record));
-            storage.Flush();
+            storage.FlushLog();
             _pendingInputsByMember[id]
                 .Add(
-                    new PersistedInput(record.PersistBatch.PersistId, storage.FlushedRecordNumber, storage.HasFreeSpace)
+                    new LogRecordPersistedInput(
+                        record.PersistBatch.PersistId,
+                        storage.FlushedRecordNumber,
+                        storage.HasFreeSpace
+                    )
                 );
         }
     }

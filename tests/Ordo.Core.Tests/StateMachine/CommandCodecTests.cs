@@ -8,7 +8,7 @@ public sealed class CommandCodecTests
     [Fact]
     public void Every_command_round_trips() =>
         Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
-                CommandCodec.TryRead(Encode(envelope), out var decoded) && AreEqual(decoded, envelope)
+                CommandCodec.TryRead(Encode(envelope), out var decoded) && HaveSameTypeAndEncoding(decoded, envelope)
             )
             .CheckWithTestSeed();
 
@@ -35,7 +35,8 @@ public sealed class CommandCodecTests
             if (CommandCodec.TryRead(bytes, out var decoded))
             {
                 Assert.True(
-                    CommandCodec.TryRead(Encode(decoded), out var roundTripped) && AreEqual(roundTripped, decoded),
+                    CommandCodec.TryRead(Encode(decoded), out var roundTripped)
+                        && HaveSameTypeAndEncoding(roundTripped, decoded),
                     $"seed {seed}, round {round}: {decoded}"
                 );
             }
@@ -45,29 +46,32 @@ public sealed class CommandCodecTests
     [Fact]
     public void Encoding_matches_the_documented_format()
     {
-        AssertEncoding(
+        AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "05" + "01" + "016B",
             new NextIdsCommand("a", 5, true, "k")
         );
-        AssertEncoding(
+        AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "01" + "00" + "00",
             new NextIdsCommand("a", 1, false)
         );
-        AssertEncoding(
+        AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "0A" + "02" + "E807",
             new CreateSequenceCommand("a", 10, 2, 1000)
         );
-        AssertEncoding(
+        AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "00" + "01" + "00",
             new CreateSequenceCommand("a", 0)
         );
-        AssertEncoding("01" + "02" + "03" + "E807" + "00" + "03" + "0161", new RemoveSequenceCommand("a"));
-        AssertEncoding(
+        AssertEncodesToHexAndDecodesBack(
+            "01" + "02" + "03" + "E807" + "00" + "03" + "0161",
+            new RemoveSequenceCommand("a")
+        );
+        AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "00" + "04" + "0161" + "E807",
             new SetKeyRetentionCommand("a", 1000)
         );
-        AssertEncoding("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
-        AssertEncoding(
+        AssertEncodesToHexAndDecodesBack("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
+        AssertEncodesToHexAndDecodesBack(
             "01" + "02" + "03" + "E807" + "01070605" + "11" + "07",
             new CloseSessionCommand(7),
             new SessionRequestId(7, 6, 5)
@@ -77,8 +81,11 @@ public sealed class CommandCodecTests
     [Fact]
     public void Level_2_encoding_matches_the_documented_format()
     {
-        AssertEncoding("01" + "02" + "03" + "E807" + "00" + "20" + "02", new RaiseFeatureLevelCommand(2));
-        AssertTopicEncoding(
+        AssertEncodesToHexAndDecodesBack(
+            "01" + "02" + "03" + "E807" + "00" + "20" + "02",
+            new RaiseFeatureLevelCommand(2)
+        );
+        AssertTopicCommandEncoding(
             "30" + "0161" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
             new PublishCommand(
                 "a",
@@ -87,21 +94,21 @@ public sealed class CommandCodecTests
                 "k"
             )
         );
-        AssertTopicEncoding(
+        AssertTopicCommandEncoding(
             "31" + "0161" + "01" + "05" + "E807" + "00" + "01",
             new SetTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true), IsUpdate: true)
         );
-        AssertTopicEncoding("32" + "0161", new RemoveTopicCommand("a"));
-        AssertTopicEncoding(
+        AssertTopicCommandEncoding("32" + "0161", new RemoveTopicCommand("a"));
+        AssertTopicCommandEncoding(
             "33" + "0161" + "0172" + "07" + "00" + "09",
             new SetConsumerOffsetCommand("a", "r", 7, TopicId: 9)
         );
-        AssertTopicEncoding("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
-        AssertTopicEncoding(
+        AssertTopicCommandEncoding("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
+        AssertTopicCommandEncoding(
             "35" + "0161" + "0900000000000000" + "01" + "020506",
             new CheckpointPartCommand("a", 9, 1, new byte[] { 5, 6 })
         );
-        AssertTopicEncoding(
+        AssertTopicCommandEncoding(
             "36" + "0161" + "0900000000000000" + "02" + "07" + "05",
             new SealCheckpointCommand("a", 9, 2, 7, TopicId: 5)
         );
@@ -124,7 +131,7 @@ public sealed class CommandCodecTests
     public void Front_end_and_state_machine_authorize_the_same_name() =>
         Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
                 EncodedCommand.TryRead(Encode(envelope), out var encoded)
-                && System.Text.Encoding.ASCII.GetString(encoded.TargetName)
+                && System.Text.Encoding.ASCII.GetString(encoded.SequenceOrTopicName)
                     == CommandPermissions.GetRequiredPermissionAndTarget(envelope.Command).Name
             )
             .CheckWithTestSeed();
@@ -139,7 +146,7 @@ public sealed class CommandCodecTests
         AssertEncodeThrows(new Origin(new MemberId(1), 0, 1), 0, null, next);
         AssertEncodeThrows(new Origin(new MemberId(1), 1, 0), 0, null, next);
         AssertEncodeThrows(origin, -1, null, next);
-        AssertEncodeThrows(origin, CommandCodec.MaxTimeMs + 1, null, next);
+        AssertEncodeThrows(origin, CommandCodec.MaxUnixTimeMs + 1, null, next);
         AssertEncodeThrows(origin, 0, new SessionRequestId(0, 1, 1), next);
         AssertEncodeThrows(origin, 0, new SessionRequestId(1, 1, 0), next);
         AssertEncodeThrows(origin, 0, new SessionRequestId(1, 1, 2), next);
@@ -231,19 +238,23 @@ public sealed class CommandCodecTests
             CommandCodec.Encode(new ByteWriter(), origin, timeMs, sessionRequestId, command)
         );
 
-    private static void AssertEncoding(string hex, Command command, SessionRequestId? sessionRequestId = null)
+    private static void AssertEncodesToHexAndDecodesBack(
+        string hex,
+        Command command,
+        SessionRequestId? sessionRequestId = null
+    )
     {
         var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, sessionRequestId, command);
         Assert.Equal(hex, Convert.ToHexString(Encode(envelope)));
         AssertDecodes(hex, command, sessionRequestId);
     }
 
-    private static void AssertTopicEncoding(string hex, Command command)
+    private static void AssertTopicCommandEncoding(string hex, Command command)
     {
         var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, null, command, WallClockMs: 2000);
         var bytes = Encode(envelope);
         Assert.Equal("01" + "02" + "03" + "E807" + "02" + "D00F" + hex, Convert.ToHexString(bytes));
-        Assert.True(CommandCodec.TryRead(bytes, out var decoded) && AreEqual(decoded, envelope));
+        Assert.True(CommandCodec.TryRead(bytes, out var decoded) && HaveSameTypeAndEncoding(decoded, envelope));
     }
 
     private static void AssertDecodes(string hex, Command command, SessionRequestId? sessionRequestId = null)
@@ -253,7 +264,7 @@ public sealed class CommandCodecTests
     }
 
     /// <summary>Compares the bytes, since some commands hold lists.</summary>
-    private static bool AreEqual(CommandEnvelope left, CommandEnvelope right) =>
+    private static bool HaveSameTypeAndEncoding(CommandEnvelope left, CommandEnvelope right) =>
         left.Command.GetType() == right.Command.GetType() && Encode(left).AsSpan().SequenceEqual(Encode(right));
 
     private static byte[] Encode(CommandEnvelope envelope)

@@ -17,19 +17,19 @@ internal static class CommandGenerators
     {
         var origin = new Origin(
             new MemberId((int)random.NextInRange(1, MemberId.MaxValue)),
-            NextPositiveNumber(random),
-            NextPositiveNumber(random)
+            NextPositiveUInt64(random),
+            NextPositiveUInt64(random)
         );
-        var lowestPending = NextPositiveNumber(random);
+        var lowestPending = NextPositiveUInt64(random);
         SessionRequestId? session = random.NextBool(0.5)
-            ? new SessionRequestId(NextPositiveNumber(random), lowestPending + (ulong)random.Next(2000), lowestPending)
+            ? new SessionRequestId(NextPositiveUInt64(random), lowestPending + (ulong)random.Next(2000), lowestPending)
             : null;
         var command = NextCommand(random);
         var wallClockMs =
-            command.RequiredFeatureLevel > FeatureLevel.Initial ? random.NextInRange(0, CommandCodec.MaxTimeMs) : 0;
+            command.RequiredFeatureLevel > FeatureLevel.Initial ? random.NextInRange(0, CommandCodec.MaxUnixTimeMs) : 0;
         var kind = (PrincipalKind)random.Next(4);
-        var principal = new Principal(kind, kind >= PrincipalKind.Token ? NextPositiveNumber(random) : 0);
-        var timeMs = random.NextInRange(0, CommandCodec.MaxTimeMs);
+        var principal = new Principal(kind, kind >= PrincipalKind.Token ? NextPositiveUInt64(random) : 0);
+        var timeMs = random.NextInRange(0, CommandCodec.MaxUnixTimeMs);
         return new CommandEnvelope(origin, timeMs, session, command, wallClockMs, principal);
     }
 
@@ -87,14 +87,14 @@ internal static class CommandGenerators
                 random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
             ),
             4 => new OpenSessionCommand(),
-            5 => new CloseSessionCommand(NextPositiveNumber(random)),
+            5 => new CloseSessionCommand(NextPositiveUInt64(random)),
             6 => new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported),
             7 => new SetTopicCommand(
                 NextName(random),
                 new TopicRetention(
-                    NextOffset(random),
-                    NextOffset(random),
-                    random.NextInRange(0, CommandCodec.MaxTimeMs),
+                    NextPositiveInt64(random),
+                    NextPositiveInt64(random),
+                    random.NextInRange(0, CommandCodec.MaxUnixTimeMs),
                     random.NextBool(0.5)
                 ),
                 random.NextBool(0.5)
@@ -103,10 +103,10 @@ internal static class CommandGenerators
             9 => new SetConsumerOffsetCommand(
                 NextName(random),
                 NextName(random),
-                random.NextBool(0.2) ? 0 : NextOffset(random),
+                random.NextBool(0.2) ? 0 : NextPositiveInt64(random),
                 random.NextBool(0.5)
             ),
-            10 => new SkipMessageCommand(NextName(random), NextOffset(random)),
+            10 => new SkipMessageCommand(NextName(random), NextPositiveInt64(random)),
             11 => new CheckpointPartCommand(
                 NextName(random),
                 random.NextUInt64(),
@@ -117,13 +117,13 @@ internal static class CommandGenerators
                 NextName(random),
                 random.NextUInt64(),
                 1 + random.Next(int.MaxValue),
-                NextOffset(random)
+                NextPositiveInt64(random)
             ),
             13 => new SetAccessCommand(
                 NextName(random),
                 random.NextBool(0.5)
                     ? default
-                    : Enumerable.Range(0, AccessUser.TokenHashBytes).Select(_ => (byte)random.NextUInt64()).ToArray(),
+                    : Enumerable.Range(0, AccessUser.TokenHashLength).Select(_ => (byte)random.NextUInt64()).ToArray(),
                 [
                     .. Enumerable
                         .Range(0, random.Next(4))
@@ -140,7 +140,7 @@ internal static class CommandGenerators
             },
             14 => new ReleaseFenceCommand(
                 random.NextBool(0.2) ? "" : NextName(random),
-                SkipIdCount: random.NextBool(0.5) ? 0 : NextOffset(random)
+                SkipIdCount: random.NextBool(0.5) ? 0 : NextPositiveInt64(random)
             ),
             15 => new ReleaseFenceCommand(NextName(random))
             {
@@ -151,18 +151,18 @@ internal static class CommandGenerators
                 "№ {yyyy}-{id:000}",
                 new PeriodRule(PeriodKind.Year, random.NextBool(0.5) ? 101 : 701),
                 random.NextBool(0.5),
-                NextOffset(random) - 1,
+                NextPositiveInt64(random) - 1,
                 random.NextBool(0.5)
                     ? random.NextInRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs)
                     : null,
                 random.NextBool(0.5)
                     ? null
-                    : new Dictionary<string, long> { ["2026"] = NextOffset(random), ["2027"] = 0 }
+                    : new Dictionary<string, long> { ["2026"] = NextPositiveInt64(random), ["2027"] = 0 }
             ),
             17 => new SetFormatCommand(NextName(random), $"{NextName(random)[..1]}{{yy}}{{id}}"),
             18 => new IssueNumbersCommand(
                 NextName(random),
-                PeriodRule.MinDate.AddDays(random.Next(36_000)),
+                PeriodRule.MinDocumentDate.AddDays(random.Next(36_000)),
                 1 + random.Next(RegisterCommand.MaxNumbersPerCommand),
                 random.NextBool(0.5) ? NextIdempotencyKey(random) : null
             ),
@@ -188,16 +188,17 @@ internal static class CommandGenerators
             ),
         };
 
-    private static long NextOffset(SeededRandom random) => (long)Math.Min(NextPositiveNumber(random), long.MaxValue);
+    private static long NextPositiveInt64(SeededRandom random) =>
+        (long)Math.Min(NextPositiveUInt64(random), long.MaxValue);
 
     private static byte[] NextBytes(SeededRandom random) =>
         [.. Enumerable.Range(0, random.Next(20)).Select(_ => (byte)random.NextUInt64())];
 
     /// <summary>1 and above, of any length.</summary>
-    private static ulong NextPositiveNumber(SeededRandom random) => (random.NextUInt64() >> (1 + random.Next(63))) + 1;
+    private static ulong NextPositiveUInt64(SeededRandom random) => (random.NextUInt64() >> (1 + random.Next(63))) + 1;
 
     private static string NextName(SeededRandom random) =>
-        NextText(random, SequenceName.MaxLength, () => NameCharacters[random.Next(NameCharacters.Length)]);
+        NextText(random, ResourceNameRules.MaxLength, () => NameCharacters[random.Next(NameCharacters.Length)]);
 
     private static string NextIdempotencyKey(SeededRandom random) =>
         NextText(random, IdempotencyKeyRules.MaxLength, () => (char)random.NextInRange('!', '~'));

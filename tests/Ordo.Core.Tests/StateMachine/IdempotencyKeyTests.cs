@@ -110,7 +110,7 @@ public sealed class IdempotencyKeyTests
         _driver.Apply(new SetKeyRetentionCommand("a", 1000));
         _driver.ClusterTimeMs += 10;
         Assert.Equal(earlierExpiryMs, _driver.NextIds(key: "after").IdempotencyKeyExpiresAtMs);
-        Assert.Equal(_driver.State.Hash, SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()).Hash);
+        Assert.Equal(_driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()).Hash);
 
         _driver.ClusterTimeMs = earlierExpiryMs - 1;
         Assert.True(_driver.NextIds(key: "after").IsReplayed);
@@ -122,7 +122,7 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public void Result_of_a_key_can_be_read_until_it_expires()
     {
-        _driver.Apply(new CreateSequenceCommand("a", Start: 10, Step: 5));
+        _driver.Apply(new CreateSequenceCommand("a", StartId: 10, Step: 5));
         var expiresAtMs = _driver.NextIds(count: 3, key: "k").IdempotencyKeyExpiresAtMs;
 
         Assert.True(
@@ -159,7 +159,7 @@ public sealed class IdempotencyKeyTests
     public void Failed_request_does_not_consume_its_key()
     {
         Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false, key: "k").Status);
-        _driver.Apply(new CreateSequenceCommand("a", Start: long.MaxValue));
+        _driver.Apply(new CreateSequenceCommand("a", StartId: long.MaxValue));
         Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: 2, key: "k").Status);
         Assert.Equal(0, _driver.State.IdempotencyKeyCount);
         Assert.Equal(

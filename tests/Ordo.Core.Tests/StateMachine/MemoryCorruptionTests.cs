@@ -10,7 +10,7 @@ public sealed class MemoryCorruptionTests
     {
         var seed = (ulong)TestSeed.Get();
         var random = new SeededRandom(seed);
-        var records = StateRecordFinder.FindAll(CreatePopulatedDriver().State);
+        var records = StateRecordBitFlipper.FindFlippableRecords(CreatePopulatedDriver().State);
         Assert.Equal(
             [
                 "ApplyProgressRow",
@@ -41,10 +41,11 @@ public sealed class MemoryCorruptionTests
             {
                 var state = CreatePopulatedDriver().State;
                 var bit = random.Next(int.MaxValue);
-                StateRecordFinder.FindAll(state)[index].FlipBit(bit);
+                StateRecordBitFlipper.FindFlippableRecords(state)[index].FlipBit(bit);
                 var snapshot = state.CreateSnapshot();
                 Assert.True(
-                    ThrowsStateCorrupt(snapshot.Verify) && ThrowsStateCorrupt(() => snapshot.Write(_ => { })),
+                    ThrowsStateCorrupt(snapshot.VerifyContentHash)
+                        && ThrowsStateCorrupt(() => snapshot.VerifyAndWriteInChunks(_ => { })),
                     $"seed {seed}: bit {bit} of {records[index].Type.Name} {index}"
                 );
             }
@@ -58,7 +59,7 @@ public sealed class MemoryCorruptionTests
         FlipBit<SequenceState>(driver, 0, bit: (3 * 64) + 20);
         driver.NextIds("a");
         driver.NextIds("b");
-        Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().Verify);
+        Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().VerifyContentHash);
     }
 
     [Fact]
@@ -69,7 +70,7 @@ public sealed class MemoryCorruptionTests
         driver.ClusterTimeMs += 40 * StateMachineDriver.DayMs;
         driver.NextIds("a");
         Assert.Equal(0, driver.State.IdempotencyKeyCount);
-        Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().Verify);
+        Assert.Throws<StateCorruptException>(driver.State.CreateSnapshot().VerifyContentHash);
     }
 
     [Fact]
@@ -78,8 +79,10 @@ public sealed class MemoryCorruptionTests
         var driver = CreatePopulatedDriver();
         FlipBit<SequenceState>(driver, 0, bit: (3 * 64) + 20);
         var writer = new Primitives.ByteWriter();
-        Assert.Throws<StateCorruptException>(() => driver.State.CreateSnapshot().Write(writer.WriteBytes));
-        Assert.Throws<StateCorruptException>(() => SnapshotHelpers.Load(writer.ToArray()));
+        Assert.Throws<StateCorruptException>(() =>
+            driver.State.CreateSnapshot().VerifyAndWriteInChunks(writer.WriteBytes)
+        );
+        Assert.Throws<StateCorruptException>(() => SnapshotHelpers.LoadStateFromSnapshot(writer.ToArray()));
     }
 
     [Fact]
@@ -96,7 +99,7 @@ public sealed class MemoryCorruptionTests
             driver.Apply(new RemoveSequenceCommand("b"));
         }
 
-        Assert.NotEqual(intact.State.Hash.ChainHash, corrupt.State.Hash.ChainHash);
+        Assert.NotEqual(intact.State.Hash.ResultChainHash, corrupt.State.Hash.ResultChainHash);
     }
 
     [Fact]
@@ -107,7 +110,7 @@ public sealed class MemoryCorruptionTests
         FlipBit<SessionRow>(corrupt, 0, bit: 64 + 3);
         var request = new SessionRequestId(3, 2, 1);
         Assert.Equal(intact.Apply(new NextIdsCommand("a"), request), corrupt.Apply(new NextIdsCommand("a"), request));
-        Assert.NotEqual(intact.State.Hash.ChainHash, corrupt.State.Hash.ChainHash);
+        Assert.NotEqual(intact.State.Hash.ResultChainHash, corrupt.State.Hash.ResultChainHash);
     }
 
     private static StateMachineDriver CreatePopulatedDriver()
@@ -135,13 +138,13 @@ public sealed class MemoryCorruptionTests
         driver.Apply(new CreateRegisterCommand("i", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         driver.Apply(new IssueNumbersCommand("i", new DateOnly(2026, 12, 31), IdempotencyKey: "m"));
         driver.Apply(new VoidNumberCommand("i", "1", "no paper"));
-        driver.State.CreateSnapshot().Verify();
+        driver.State.CreateSnapshot().VerifyContentHash();
         return driver;
     }
 
     private static void FlipBit<TRecord>(StateMachineDriver driver, int index, int bit) =>
-        StateRecordFinder
-            .FindAll(driver.State)
+        StateRecordBitFlipper
+            .FindFlippableRecords(driver.State)
             .Where(record => record.Type == typeof(TRecord))
             .ElementAt(index)
             .FlipBit(bit);

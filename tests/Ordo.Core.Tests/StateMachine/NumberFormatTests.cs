@@ -7,7 +7,7 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 public sealed class NumberFormatTests
 {
-    private static readonly PeriodRule NoResetPeriod = new(PeriodKind.None);
+    private static readonly PeriodRule NeverResetRule = new(PeriodKind.None);
     private static readonly PeriodRule YearlyReset = new(PeriodKind.Year);
     private static readonly PeriodRule YearlyResetInJuly = new(PeriodKind.Year, 701);
     private static readonly PeriodRule YearlyResetInApril = new(PeriodKind.Year, 401);
@@ -27,7 +27,7 @@ public sealed class NumberFormatTests
             { "{yy}{MM}{id:000}", MonthlyReset, "2026-02-03", "2602017" },
             { "{yyyy}/{MM}/{id:0000}", YearlyReset, "2026-02-03", "2026/02/0017" },
             { "{dd}.{MM}.{yyyy} Nr. {id}", DailyReset, "2026-02-03", "03.02.2026 Nr. 17" },
-            { "№ {id:000}", NoResetPeriod, "2026-02-03", "№ 017" },
+            { "№ {id:000}", NeverResetRule, "2026-02-03", "№ 017" },
         };
 
     [Theory]
@@ -36,10 +36,10 @@ public sealed class NumberFormatTests
     {
         var day = DateOnly.Parse(date, System.Globalization.CultureInfo.InvariantCulture);
         var parsed = NumberFormat.Parse(format, rule);
-        Assert.Equal(text, parsed.GetTemplate(day).Format(17));
+        Assert.Equal(text, parsed.CreateTemplateForDate(day).Format(17));
         Assert.True(parsed.TryParseNumber(text, out var parsedDate, out var id));
-        Assert.Equal((rule.GetPeriodStart(day), 17), (rule.GetPeriodStart(parsedDate), id));
-        Assert.Equal(text, parsed.GetTemplate(parsedDate).Format(17));
+        Assert.Equal((rule.GetPeriodStartDate(day), 17), (rule.GetPeriodStartDate(parsedDate), id));
+        Assert.Equal(text, parsed.CreateTemplateForDate(parsedDate).Format(17));
     }
 
     [Theory]
@@ -82,11 +82,11 @@ public sealed class NumberFormatTests
     {
         Assert.Equal(
             canCollide,
-            NumberFormat.Parse(first, YearlyReset).CanCollideWith(NumberFormat.Parse(second, YearlyReset))
+            NumberFormat.Parse(first, YearlyReset).CanProduceSameTextAs(NumberFormat.Parse(second, YearlyReset))
         );
         Assert.Equal(
             canCollide,
-            NumberFormat.Parse(second, YearlyReset).CanCollideWith(NumberFormat.Parse(first, YearlyReset))
+            NumberFormat.Parse(second, YearlyReset).CanProduceSameTextAs(NumberFormat.Parse(first, YearlyReset))
         );
     }
 
@@ -116,18 +116,18 @@ public sealed class NumberFormatTests
             for (var round = 0; round < 200; round++)
             {
                 // The other format counts from 2050 on.
-                var date = PeriodRule.MinDate.AddDays(random.Next(36_159));
-                var periodStart = rule.GetPeriodStart(date);
-                var format = periodStart.Year < 2050 || first.CanCollideWith(second) ? first : second;
+                var date = PeriodRule.MinDocumentDate.AddDays(random.Next(36_159));
+                var periodStart = rule.GetPeriodStartDate(date);
+                var format = periodStart.Year < 2050 || first.CanProduceSameTextAs(second) ? first : second;
                 var id = random.Next(random.NextBool(0.5) ? 20 : 300_000);
-                var text = format.GetTemplate(date).Format(id);
+                var text = format.CreateTemplateForDate(date).Format(id);
                 Assert.True(
                     texts.TryAdd(text, (periodStart, id)) || texts[text] == (periodStart, id),
                     $"seed {seed}: {text} is {texts[text]} and {(periodStart, id)}, {first} and {second}"
                 );
                 Assert.True(
                     format.TryParseNumber(text, out var parsedDate, out var parsedId)
-                        && (rule.GetPeriodStart(parsedDate), parsedId) == (periodStart, id),
+                        && (rule.GetPeriodStartDate(parsedDate), parsedId) == (periodStart, id),
                     $"seed {seed}: {text} of {format} reads as {parsedDate} {parsedId}"
                 );
             }

@@ -6,8 +6,8 @@ namespace Ordo.StateMachine.Tests;
 /// <summary>The quotas of the cluster and of each user.</summary>
 public sealed class QuotaTests
 {
-    private static readonly Quotas SmallQuotas = new(MaxTopicBytes: 400_000, MaxTableBytes: 2_000_000);
-    private static readonly DateOnly IssueDate = new(2026, 1, 1);
+    private static readonly Quotas SmallQuotas = new(MaxTotalTopicBytes: 400_000, MaxNonTopicStateBytes: 2_000_000);
+    private static readonly DateOnly SampleDocumentDate = new(2026, 1, 1);
 
     private readonly StateMachineDriver _driver = new();
 
@@ -15,10 +15,10 @@ public sealed class QuotaTests
     {
         _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
         _driver.Apply(new SetQuotasCommand(SmallQuotas));
-        _driver.GrantPermission("root", Permission.Admin);
+        _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         _driver.Apply(new CreateRegisterCommand("daily", "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
         _driver.Apply(new CreateRegisterCommand("invoices", "R{id}", new PeriodRule(PeriodKind.None)));
-        _driver.Apply(new IssueNumbersCommand("invoices", IssueDate, Count: 1000));
+        _driver.Apply(new IssueNumbersCommand("invoices", SampleDocumentDate, Count: 1000));
         _driver.Apply(CreatePublishCommand("events", bytes: 1));
     }
 
@@ -36,8 +36,15 @@ public sealed class QuotaTests
                 IdempotencyKey: $"{n:D200}"
             )),
             ["keys"] = (QuotaResource.Keys, n => new NextIdsCommand("ids", IdempotencyKey: $"{n:D36}")),
-            ["numbers"] = (QuotaResource.Registers, _ => new IssueNumbersCommand("invoices", IssueDate, Count: 10)),
-            ["periods"] = (QuotaResource.Registers, n => new IssueNumbersCommand("daily", IssueDate.AddDays(n))),
+            ["numbers"] = (QuotaResource.Registers, _ => new IssueNumbersCommand(
+                "invoices",
+                SampleDocumentDate,
+                Count: 10
+            )),
+            ["periods"] = (QuotaResource.Registers, n => new IssueNumbersCommand(
+                "daily",
+                SampleDocumentDate.AddDays(n)
+            )),
             ["voids"] = (QuotaResource.Registers, n => new VoidNumberCommand(
                 "invoices",
                 $"R{n}",
@@ -56,17 +63,17 @@ public sealed class QuotaTests
     public void A_user_who_exhausts_a_quota_does_not_block_another_user(string flood)
     {
         var (resource, command) = FloodScenarios[flood];
-        var greedy = _driver.GrantPermission("greedy", Permission.Write);
-        var modest = _driver.GrantPermission("modest", Permission.Write);
+        var greedy = _driver.CreateOrUpdateUserWithPermission("greedy", Permission.Write);
+        var modest = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write);
 
         var (number, rejection) = FloodUntilRejected(greedy.TokenPrincipal, command);
 
         Assert.True(rejection.IsUserQuotaExceeded);
         var quotas = _driver.State.Quotas;
-        Assert.InRange(quotas.GetUsage(resource, greedy).Bytes, 1, quotas.GetLimit(resource).Bytes / 3);
+        Assert.InRange(quotas.GetUsage(resource, greedy).MemoryBytes, 1, quotas.GetLimit(resource).MemoryBytes / 3);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
 
-        var restarted = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
         Assert.Equal(rejection, restarted.ApplyAs(greedy.TokenPrincipal, command(number + 1)));
     }
 
@@ -79,7 +86,8 @@ public sealed class QuotaTests
         Assert.False(FloodUntilRejected(Principal.System, FloodScenarios[flood].Command).Rejection.IsUserQuotaExceeded);
 
         // A state that was loaded from a snapshot has no temporary buffers, but shares no strings.
-        var heap = MeasureHeapBytes(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes())) - heapBefore;
+        var heap =
+            MeasureHeapBytes(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes())) - heapBefore;
         var estimate = _driver.State.Quotas.TotalUsedBytes - estimateBefore;
         Assert.InRange((double)heap / estimate, 0.25, 1.4);
     }
@@ -87,8 +95,10 @@ public sealed class QuotaTests
     [Fact]
     public void Stored_responses_count_against_the_owner_of_the_session()
     {
-        var greedy = _driver.GrantPermission("greedy", Permission.Write, quotaPercent: 1).TokenPrincipal;
-        var modest = _driver.GrantPermission("modest", Permission.Write).TokenPrincipal;
+        var greedy = _driver
+            .CreateOrUpdateUserWithPermission("greedy", Permission.Write, quotaPercent: 1)
+            .TokenPrincipal;
+        var modest = _driver.CreateOrUpdateUserWithPermission("modest", Permission.Write).TokenPrincipal;
         var session = _driver.ApplyAs(greedy, new OpenSessionCommand()).SessionId;
         var results = Enumerable
             .Range(1, 100)
@@ -103,7 +113,7 @@ public sealed class QuotaTests
     [Fact]
     public void A_writer_at_its_quota_can_keep_publishing_to_a_topic_with_retention()
     {
-        var writer = _driver.GrantPermission("writer", Permission.Write).TokenPrincipal;
+        var writer = _driver.CreateOrUpdateUserWithPermission("writer", Permission.Write).TokenPrincipal;
         _driver.Apply(new SetTopicCommand("ring", new TopicRetention(MaxMessages: 9)));
 
         for (var round = 0; round < 100; round++)
@@ -115,10 +125,10 @@ public sealed class QuotaTests
     [Fact]
     public void Periods_created_by_a_fence_release_count_against_the_quota()
     {
-        var admin = _driver.GrantPermission("tenant", Permission.Admin, "daily").TokenPrincipal;
+        var admin = _driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "daily").TokenPrincipal;
         FloodUntilRejected(admin, n => new ReleaseFenceCommand("daily")
         {
-            LastUsedNumbers = [$"{IssueDate.AddDays(n):yyyyMMdd}-0"],
+            LastUsedNumbers = [$"{SampleDocumentDate.AddDays(n):yyyyMMdd}-0"],
         });
         Assert.InRange(_driver.State.Quotas.GetFractionUsed(QuotaResource.Registers), 0.2, 0.4);
     }
@@ -126,12 +136,14 @@ public sealed class QuotaTests
     [Fact]
     public void A_user_over_its_share_does_not_trim_the_messages_of_others()
     {
-        var writer = _driver.GrantPermission("writer", Permission.Write, quotaPercent: 1).TokenPrincipal;
+        var writer = _driver
+            .CreateOrUpdateUserWithPermission("writer", Permission.Write, quotaPercent: 1)
+            .TokenPrincipal;
         _driver.Apply(new CheckpointPartCommand("events", UploadId: 1, PartIndex: 0, default));
-        _driver.Apply(new SealCheckpointCommand("events", UploadId: 1, PartCount: 1, Offset: 1));
+        _driver.Apply(new SealCheckpointCommand("events", UploadId: 1, PartCount: 1, LastCoveredOffset: 1));
 
         Assert.True(_driver.ApplyAs(writer, CreatePublishCommand("events", bytes: 10_000)).IsUserQuotaExceeded);
-        Assert.Equal(1, _driver.State.Topics.Find("events")!.FirstOffset);
+        Assert.Equal(1, _driver.State.Topics.Find("events")!.FirstRetainedOffset);
     }
 
     [Fact]
@@ -139,8 +151,8 @@ public sealed class QuotaTests
     {
         var driver = new StateMachineDriver(new StateLimits { MaxSequences = 8 });
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
-        driver.GrantPermission("root", Permission.Admin);
-        var tenant = driver.GrantPermission("tenant", Permission.Admin, "t.").TokenPrincipal;
+        driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
+        var tenant = driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "t.").TokenPrincipal;
         driver.NextIds("invoices");
         driver.Apply(new RemoveSequenceCommand("invoices"));
 
@@ -174,8 +186,8 @@ public sealed class QuotaTests
     [Fact]
     public void Replacing_a_token_keeps_the_quota_share_of_the_user()
     {
-        _driver.GrantPermission("shop", Permission.Write, quotaPercent: 60);
-        Assert.Equal(60, _driver.GrantPermission("shop", Permission.Write).EffectiveQuotaPercent);
+        _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write, quotaPercent: 60);
+        Assert.Equal(60, _driver.CreateOrUpdateUserWithPermission("shop", Permission.Write).EffectiveQuotaPercent);
     }
 
     [Fact]
@@ -183,10 +195,10 @@ public sealed class QuotaTests
     {
         _driver.NextIds("ids", key: "first");
         _driver.Apply(new SetQuotasCommand(new Quotas(0, long.MaxValue >> 30), OnlyIfLower: true));
-        Assert.Equal(SmallQuotas with { MaxTopicBytes = 0 }, _driver.State.Quotas.CurrentQuotas);
+        Assert.Equal(SmallQuotas with { MaxTotalTopicBytes = 0 }, _driver.State.Quotas.CurrentQuotas);
         _driver.Apply(new SetQuotasCommand(default));
 
-        var restarted = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
 
         Assert.Equal(CommandStatus.KeyQuotaExceeded, restarted.NextIds("ids", key: "second").Status);
         Assert.True(restarted.NextIds("ids", key: "first").IsReplayed);
@@ -200,8 +212,8 @@ public sealed class QuotaTests
         var random = new SeededRandom((ulong)seed);
         AccessUser[] users =
         [
-            _driver.GrantPermission("a", Permission.Admin),
-            _driver.GrantPermission("b", Permission.Admin, quotaPercent: 2),
+            _driver.CreateOrUpdateUserWithPermission("a", Permission.Admin),
+            _driver.CreateOrUpdateUserWithPermission("b", Permission.Admin, quotaPercent: 2),
         ];
         for (var step = 1; step <= 3000; step++)
         {
@@ -209,7 +221,7 @@ public sealed class QuotaTests
             _driver.ApplyAs(users[random.Next(2)].TokenPrincipal, CreateRandomCommand(random));
             if (step % 100 == 0)
             {
-                var rebuilt = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
+                var rebuilt = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
                 Assert.True(
                     GetAllUsage(rebuilt).SequenceEqual(GetAllUsage(_driver.State)),
                     $"seed {seed}, step {step}"
@@ -230,8 +242,8 @@ public sealed class QuotaTests
     [InlineData(16_384, 256, 640)]
     public void The_quotas_follow_the_documented_sizing_rule(long heapMiB, long topicMiB, long tableMiB)
     {
-        var quotas = Quotas.FromAvailableMemory(heapMiB << 20, Quotas.Default.MaxTopicBytes);
-        Assert.Equal((topicMiB, tableMiB), (quotas.MaxTopicBytes >> 20, quotas.MaxTableBytes >> 20));
+        var quotas = Quotas.FromAvailableMemory(heapMiB << 20, Quotas.Default.MaxTotalTopicBytes);
+        Assert.Equal((topicMiB, tableMiB), (quotas.MaxTotalTopicBytes >> 20, quotas.MaxNonTopicStateBytes >> 20));
     }
 
     private static PublishCommand CreatePublishCommand(string topic, int bytes) =>
@@ -267,7 +279,7 @@ public sealed class QuotaTests
             else
             {
                 bytes += item.IsInline ? 0 : 16;
-                foreach (var field in StateRecordFinder.GetFields(type))
+                foreach (var field in StateRecordBitFlipper.GetAllInstanceFields(type))
                 {
                     bytes += item.IsInline ? 0 : RuntimeHelpers.SizeOf(field.FieldType.TypeHandle);
                     if (!field.FieldType.IsPrimitive)
@@ -291,7 +303,12 @@ public sealed class QuotaTests
             0 => new CreateRegisterCommand(name, "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)),
             1 => new RemoveSequenceCommand(name),
             2 => new NextIdsCommand(name, CreateIfMissing: random.NextBool(0.2), IdempotencyKey: key),
-            3 or 4 => new IssueNumbersCommand(name, IssueDate.AddYears(random.Next(3)), 1 + random.Next(3), key),
+            3 or 4 => new IssueNumbersCommand(
+                name,
+                SampleDocumentDate.AddYears(random.Next(3)),
+                1 + random.Next(3),
+                key
+            ),
             5 => new VoidNumberCommand(name, $"2026-{1 + random.Next(5)}", "mistake"),
             6 => new ArchiveNumbersCommand(name, "", _driver.State.Position),
             7 => new SetFormatCommand(name, random.NextBool(0.5) ? "A{yyyy}/{id}" : "BB{yyyy}/{id}"),

@@ -50,7 +50,7 @@ public sealed class RecordLogTests
             topics.Publish("message " + i);
         }
 
-        var page = topics.ReadPage(topics.TopicDescription.FirstOffset)!;
+        var page = topics.ReadPage(topics.TopicDescription.FirstRetainedOffset)!;
         var payloads = page.Messages.Select(message => message.Data.ToArray()).ToList();
         var snapshot = topics.State.CreateSnapshot();
         var expected = snapshot.ToBytes();

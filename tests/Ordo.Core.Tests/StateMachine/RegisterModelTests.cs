@@ -20,7 +20,7 @@ public sealed class RegisterModelTests
     private sealed class IssuedNumber(string text, int year, DateOnly date, string? key)
     {
         public string FormattedNumber { get; } = text;
-        public int Year { get; } = year;
+        public int PeriodStartYear { get; } = year;
         public DateOnly DocumentDate { get; } = date;
         public string? IdempotencyKey { get; } = key;
         public string? VoidReason { get; set; }
@@ -31,7 +31,7 @@ public sealed class RegisterModelTests
     {
         private readonly List<IssuedNumber> _issuedNumbers = [];
         private readonly HashSet<int> _closedYears = [];
-        private readonly Dictionary<int, DateOnly> _lastDateByYear = []; // What the predecessor of the next number of a year is dated.
+        private readonly Dictionary<int, DateOnly> _lastDocumentDateByYear = []; // What the predecessor of the next number of a year is dated.
         private readonly bool _isChronological = random.NextBool(0.5);
         private StateMachineDriver _driver = new();
 
@@ -51,10 +51,10 @@ public sealed class RegisterModelTests
                 switch (random.Next(12))
                 {
                     case 0:
-                        VoidNumber();
+                        VoidRandomNumberAndVerify();
                         break;
                     case 1 when random.NextBool(0.3):
-                        ArchiveNumbers();
+                        ArchiveNumbersAndVerify();
                         break;
                     case 2 when random.NextBool(0.3):
                         CloseOrReopenPeriod();
@@ -63,7 +63,7 @@ public sealed class RegisterModelTests
                         RestartFromSnapshot();
                         break;
                     default:
-                        IssueNumbers();
+                        IssueRandomNumbersAndVerify();
                         break;
                 }
             }
@@ -71,7 +71,7 @@ public sealed class RegisterModelTests
             RestartFromSnapshot();
             var unarchived = _issuedNumbers
                 .Where(number => number.ArchiveMarker is null)
-                .OrderBy(number => number.Year)
+                .OrderBy(number => number.PeriodStartYear)
                 .ThenBy(number => number.FormattedNumber, StringComparer.Ordinal)
                 .ToList();
             Assert.Equal(
@@ -92,7 +92,7 @@ public sealed class RegisterModelTests
             Assert.Equal(unarchived.Count, _driver.State.Registers.RetainedNumberCount);
         }
 
-        private void IssueNumbers()
+        private void IssueRandomNumbersAndVerify()
         {
             var date = new DateOnly(2026, 1, 1).AddDays(random.Next(900));
             var year = date.Month >= 7 ? date.Year : date.Year - 1;
@@ -110,7 +110,8 @@ public sealed class RegisterModelTests
                 Assert.Equal(expected, result.Status);
                 Assert.True(
                     expected == CommandStatus.IdempotencyKeyReused
-                        || FormatNumbers(result).SequenceEqual(issuedForKey.Select(number => number.FormattedNumber))
+                        || FormatIssuedNumbers(result)
+                            .SequenceEqual(issuedForKey.Select(number => number.FormattedNumber))
                 );
                 return;
             }
@@ -121,22 +122,26 @@ public sealed class RegisterModelTests
                 return;
             }
 
-            var issuedInYear = _issuedNumbers.Where(number => number.Year == year).ToList();
+            var issuedInYear = _issuedNumbers.Where(number => number.PeriodStartYear == year).ToList();
             var effectiveDate =
-                _isChronological && _lastDateByYear.GetValueOrDefault(year) > date ? _lastDateByYear[year] : date;
+                _isChronological && _lastDocumentDateByYear.GetValueOrDefault(year) > date
+                    ? _lastDocumentDateByYear[year]
+                    : date;
             Assert.Equal(
                 Enumerable.Range(issuedInYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
-                FormatNumbers(result)
+                FormatIssuedNumbers(result)
             );
             Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.NumberTemplate!.DocumentDate));
-            _lastDateByYear[year] =
-                _lastDateByYear.GetValueOrDefault(year) > effectiveDate ? _lastDateByYear[year] : effectiveDate;
+            _lastDocumentDateByYear[year] =
+                _lastDocumentDateByYear.GetValueOrDefault(year) > effectiveDate
+                    ? _lastDocumentDateByYear[year]
+                    : effectiveDate;
             _issuedNumbers.AddRange(
-                FormatNumbers(result).Select(text => new IssuedNumber(text, year, effectiveDate, key))
+                FormatIssuedNumbers(result).Select(text => new IssuedNumber(text, year, effectiveDate, key))
             );
         }
 
-        private void VoidNumber()
+        private void VoidRandomNumberAndVerify()
         {
             if (_issuedNumbers.Count == 0)
             {
@@ -155,17 +160,18 @@ public sealed class RegisterModelTests
             {
                 number.VoidReason = "reason";
                 var predecessor = _issuedNumbers.LastOrDefault(other =>
-                    other.Year == number.Year && (other.VoidReason is null || other.ArchiveMarker is not null)
+                    other.PeriodStartYear == number.PeriodStartYear
+                    && (other.VoidReason is null || other.ArchiveMarker is not null)
                 );
-                _lastDateByYear[number.Year] =
+                _lastDocumentDateByYear[number.PeriodStartYear] =
                     predecessor is null ? default
                     : predecessor.ArchiveMarker is null ? predecessor.DocumentDate
-                    : _lastDateByYear[number.Year]; // An archive is not opened for it.
+                    : _lastDocumentDateByYear[number.PeriodStartYear]; // An archive is not opened for it.
             }
         }
 
         /// <summary>Reads the register, lets something happen, and has removed what was read.</summary>
-        private void ArchiveNumbers()
+        private void ArchiveNumbersAndVerify()
         {
             var (position, exported) = (
                 _driver.State.Position,
@@ -175,11 +181,11 @@ public sealed class RegisterModelTests
             {
                 if (random.NextBool(0.5))
                 {
-                    IssueNumbers();
+                    IssueRandomNumbersAndVerify();
                 }
                 else
                 {
-                    VoidNumber();
+                    VoidRandomNumberAndVerify();
                 }
             }
 
@@ -212,12 +218,12 @@ public sealed class RegisterModelTests
 
         private void RestartFromSnapshot()
         {
-            var loaded = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
+            var loaded = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
             Assert.Equal(_driver.State.Hash, loaded.Hash);
             _driver = new StateMachineDriver(loaded);
         }
 
-        private static IEnumerable<string> FormatNumbers(CommandResult result) =>
+        private static IEnumerable<string> FormatIssuedNumbers(CommandResult result) =>
             Enumerable
                 .Range(0, (int)(result.LastIdOrOffset - result.FirstIdOrOffset + 1))
                 .Select(index => result.NumberTemplate!.Format(result.FirstIdOrOffset + index));

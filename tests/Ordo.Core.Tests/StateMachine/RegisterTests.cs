@@ -20,10 +20,10 @@ public sealed class RegisterTests
         Assert.Equal(
             ["INV-2026-00001", "INV-2027-00001", "INV-2026-00002", "INV-2027-00002"],
             new[] { NewYearsEve, NewYearsDay, NewYearsEve, NewYearsDay }.Select(date =>
-                FormatNumber(IssueNumbers(date))
+                FormatFirstIssuedNumber(IssueNumbers(date))
             )
         );
-        Assert.Equal(["INV-2026-00003", "INV-2026-00004"], FormatNumbers(IssueNumbers(NewYearsEve, count: 2)));
+        Assert.Equal(["INV-2026-00003", "INV-2026-00004"], FormatIssuedNumbers(IssueNumbers(NewYearsEve, count: 2)));
     }
 
     [Theory]
@@ -41,7 +41,7 @@ public sealed class RegisterTests
             ReadInvoiceNumbers();
         }
 
-        Assert.Equal("B-2026-003", FormatNumber(IssueNumbers(NewYearsEve)));
+        Assert.Equal("B-2026-003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class RegisterTests
         Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").NumberTemplate!.DocumentDate);
         Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").NumberTemplate!.DocumentDate);
         Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").NumberTemplate!.DocumentDate);
-        Assert.Equal("INV-2026-00003", FormatNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts"))); // Its predecessor is of the same year.
+        Assert.Equal("INV-2026-00003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts"))); // Its predecessor is of the same year.
         Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).NumberTemplate!.DocumentDate);
     }
 
@@ -74,9 +74,9 @@ public sealed class RegisterTests
         var rejected = IssueNumbers(NewYearsEve);
         Assert.Equal((CommandStatus.PeriodClosed, 5000), (rejected.Status, rejected.IdempotencyKeyExpiresAtMs));
         Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "before").Status); // It has its number.
-        Assert.Equal("INV-2027-00001", FormatNumber(IssueNumbers(NewYearsDay)));
+        Assert.Equal("INV-2027-00001", FormatFirstIssuedNumber(IssueNumbers(NewYearsDay)));
         _driver.Apply(new ClosePeriodCommand("invoices", "2026", IsClosed: false));
-        Assert.Equal("INV-2026-00002", FormatNumber(IssueNumbers(NewYearsEve)));
+        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
         Assert.Equal(CommandStatus.PeriodNotFound, _driver.Apply(new ClosePeriodCommand("invoices", "2026-12")).Status);
     }
 
@@ -87,7 +87,7 @@ public sealed class RegisterTests
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new SetFormatCommand("invoices", "RE-{yyyy}-{id}")).Status);
         Assert.Equal(
             ["INV-2026-00002", "RE-2027-1"],
-            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatNumber(IssueNumbers(date)))
+            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatFirstIssuedNumber(IssueNumbers(date)))
         );
         Assert.Equal(
             CommandStatus.FormatConflict,
@@ -104,7 +104,7 @@ public sealed class RegisterTests
     public void Changed_format_applies_immediately_to_an_empty_register()
     {
         _driver.Apply(new SetFormatCommand("invoices", "RE-{yyyy}-{id}"));
-        Assert.Equal("RE-2026-1", FormatNumber(IssueNumbers(NewYearsEve)));
+        Assert.Equal("RE-2026-1", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
     }
 
     [Fact]
@@ -115,12 +115,12 @@ public sealed class RegisterTests
                 "moved",
                 "INV-{yyyy}-{id:00000}",
                 new PeriodRule(PeriodKind.Year),
-                PeriodStartIds: new Dictionary<string, long> { ["2026"] = 1236 }
+                StartIdsByPeriodName: new Dictionary<string, long> { ["2026"] = 1236 }
             )
         );
         Assert.Equal(
             ["INV-2026-01236", "INV-2027-00001"],
-            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatNumber(IssueNumbers(date, "moved")))
+            new[] { NewYearsEve, NewYearsDay }.Select(date => FormatFirstIssuedNumber(IssueNumbers(date, "moved")))
         );
     }
 
@@ -131,14 +131,17 @@ public sealed class RegisterTests
         var session = _driver.OpenSession();
         var command = new IssueNumbersCommand("invoices", NewYearsEve);
         _driver.Apply(command, new SessionRequestId(session, 1, 1));
-        Assert.Equal("INV-2026-00001", FormatNumber(VoidNumber("INV-2026-00001")));
+        Assert.Equal("INV-2026-00001", FormatFirstIssuedNumber(VoidNumber("INV-2026-00001")));
         Assert.Equal((CommandStatus.NumberVoided, 1), (VoidNumber("1").Status, VoidNumber("1").FirstIdOrOffset));
         var rejected = IssueNumbers(NewYearsEve, key: "order-1");
-        Assert.Equal((CommandStatus.NumberVoided, "INV-2026-00001"), (rejected.Status, FormatNumber(rejected)));
+        Assert.Equal(
+            (CommandStatus.NumberVoided, "INV-2026-00001"),
+            (rejected.Status, FormatFirstIssuedNumber(rejected))
+        );
 
         VoidNumber("INV-2026-00002");
         Assert.Equal(CommandStatus.NumberVoided, _driver.Apply(command, new SessionRequestId(session, 1, 1)).Status);
-        Assert.Equal("INV-2026-00003", FormatNumber(IssueNumbers(NewYearsEve)));
+        Assert.Equal("INV-2026-00003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
         Assert.Equal(["paper jam", "paper jam", null], ReadInvoiceNumbers().Select(number => number.VoidReason));
     }
 
@@ -147,7 +150,7 @@ public sealed class RegisterTests
     {
         IssueNumbers(NewYearsEve, key: "monthly");
         _driver.ClusterTimeMs += 8 * StateMachineDriver.DayMs;
-        Assert.Equal("INV-2026-00002", FormatNumber(IssueNumbers(NewYearsEve, key: "monthly")));
+        Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve, key: "monthly")));
         VoidNumber("INV-2026-00001");
         Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "monthly").Status);
     }
@@ -169,7 +172,7 @@ public sealed class RegisterTests
             IssueNumbers(new DateOnly(2026, 1, 6), "receipts").NumberTemplate!.DocumentDate
         );
         _driver.Apply(new SetFormatCommand("receipts", "R{yyyy}-{id}"));
-        Assert.Equal("R2027-1", FormatNumber(IssueNumbers(NewYearsDay, "receipts")));
+        Assert.Equal("R2027-1", FormatFirstIssuedNumber(IssueNumbers(NewYearsDay, "receipts")));
     }
 
     [Theory]
@@ -196,7 +199,7 @@ public sealed class RegisterTests
         Assert.Equal(0, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastIdOrOffset);
         Assert.Equal(["INV-2026-00004"], ReadInvoiceNumbers().Select(number => number.FormattedNumber));
         Assert.Equal(CommandStatus.NumberArchived, VoidNumber("INV-2026-00002").Status);
-        Assert.Equal("INV-2026-00001", FormatNumber(IssueNumbers(NewYearsEve, key: "k", count: 3)));
+        Assert.Equal("INV-2026-00001", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve, key: "k", count: 3)));
 
         archivePosition = _driver.State.Position;
         VoidNumber("INV-2026-00004");
@@ -218,7 +221,7 @@ public sealed class RegisterTests
         Assert.Equal(CommandStatus.RegisterNotEmpty, _driver.Apply(new RemoveSequenceCommand("invoices")).Status);
         _driver.Apply(new ArchiveNumbersCommand("invoices", "", _driver.State.Position));
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new RemoveSequenceCommand("invoices")).Status);
-        _driver.State.CreateSnapshot().Verify();
+        _driver.State.CreateSnapshot().VerifyContentHash();
     }
 
     [Fact]
@@ -231,7 +234,7 @@ public sealed class RegisterTests
         Assert.Equal(long.MaxValue - 1, IssueNumbers(NewYearsEve, "last", count: 2).LastIdOrOffset);
         Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last").Status);
         _driver.Apply(new ArchiveNumbersCommand("last", "", _driver.State.Position));
-        Assert.Equal(_driver.State.Hash, SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()).Hash);
+        Assert.Equal(_driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()).Hash);
     }
 
     [Fact]
@@ -241,7 +244,7 @@ public sealed class RegisterTests
             "invoices",
             "INV-{yyyy}-{id:00000}",
             new PeriodRule(PeriodKind.Year),
-            PeriodStartIds: new Dictionary<string, long> { ["2026"] = 1236 }
+            StartIdsByPeriodName: new Dictionary<string, long> { ["2026"] = 1236 }
         );
         Assert.Equal(CommandStatus.ConfigurationMismatch, _driver.Apply(command).Status);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(command with { RegisterName = "moved" }).Status);
@@ -269,16 +272,16 @@ public sealed class RegisterTests
     [Fact]
     public void Full_register_rejects_numbers_until_it_is_archived()
     {
-        var driver = new StateMachineDriver(new StateLimits { MaxRegisterNumbers = 3 });
+        var driver = new StateMachineDriver(new StateLimits { MaxRetainedRegisterNumbers = 3 });
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve, 3));
-        var hashBefore = driver.State.ComputeDataHash();
+        var hashBefore = driver.State.ComputeHashExcludingApplyProgress();
         Assert.Equal(
             CommandStatus.RegisterQuotaExceeded,
             driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).Status
         );
-        Assert.Equal(hashBefore, driver.State.ComputeDataHash());
+        Assert.Equal(hashBefore, driver.State.ComputeHashExcludingApplyProgress());
         driver.Apply(new ArchiveNumbersCommand("a", "", driver.State.Position));
         Assert.Equal(4, driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).FirstIdOrOffset);
     }
@@ -287,8 +290,8 @@ public sealed class RegisterTests
     public void Restored_register_resumes_after_used_numbers_and_lists_the_lost_ones()
     {
         IssueNumbers(NewYearsEve, count: 2);
-        var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
-        state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
+        var state = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        state.PrepareForRestoredCluster([1, 2, 3], 1_800_000_000_000);
         var restored = new StateMachineDriver(state);
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
@@ -310,8 +313,14 @@ public sealed class RegisterTests
                 .Apply(new ReleaseFenceCommand("invoices") { LastUsedNumbers = ["INV-2026-00004", "INV-2027-00001"] })
                 .Status
         );
-        Assert.Equal("INV-2026-00005", FormatNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve))));
-        Assert.Equal("INV-2027-00002", FormatNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsDay))));
+        Assert.Equal(
+            "INV-2026-00005",
+            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)))
+        );
+        Assert.Equal(
+            "INV-2027-00002",
+            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsDay)))
+        );
         Assert.Equal(
             [
                 ("INV-2026-00002", true),
@@ -325,7 +334,7 @@ public sealed class RegisterTests
                 .Skip(1)
                 .Select(number => (number.FormattedNumber, number.DocumentDate is not null))
         );
-        restored.State.CreateSnapshot().Verify();
+        restored.State.CreateSnapshot().VerifyContentHash();
     }
 
     [Fact]
@@ -333,24 +342,33 @@ public sealed class RegisterTests
     {
         IssueNumbers(NewYearsEve);
         IssueNumbers(NewYearsDay);
-        var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
-        state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
+        var state = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        state.PrepareForRestoredCluster([1, 2, 3], 1_800_000_000_000);
         var restored = new StateMachineDriver(state);
         restored.Apply(new ReleaseFenceCommand("invoices") { LastUsedNumbers = ["INV-2026-00003"] });
-        Assert.Equal("INV-2026-00004", FormatNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve))));
+        Assert.Equal(
+            "INV-2026-00004",
+            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)))
+        );
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             restored.Apply(new IssueNumbersCommand("invoices", NewYearsDay)).Status
         );
         restored.Apply(new ReleaseFenceCommand("invoices") { LastUsedNumbers = ["INV-2027-00002"] });
-        Assert.Equal("INV-2027-00003", FormatNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsDay))));
-        Assert.Equal("INV-2026-00005", FormatNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve))));
+        Assert.Equal(
+            "INV-2027-00003",
+            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsDay)))
+        );
+        Assert.Equal(
+            "INV-2026-00005",
+            FormatFirstIssuedNumber(restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)))
+        );
     }
 
     [Fact]
     public void Fence_release_backfills_lost_numbers_or_skips_them_if_all_are_archived()
     {
-        var driver = new StateMachineDriver(new StateLimits { MaxRegisterNumbers = 100 });
+        var driver = new StateMachineDriver(new StateLimits { MaxRetainedRegisterNumbers = 100 });
         driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("a", "T{yyyy}-{id:000}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve));
@@ -371,8 +389,8 @@ public sealed class RegisterTests
             CommandStatus.Ok,
             driver.State.ReleaseRestoreFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] })
         );
-        Assert.Equal("T2026-3001", FormatNumber(driver.Apply(new IssueNumbersCommand("a", NewYearsEve))));
-        driver.State.CreateSnapshot().Verify();
+        Assert.Equal("T2026-3001", FormatFirstIssuedNumber(driver.Apply(new IssueNumbersCommand("a", NewYearsEve))));
+        driver.State.CreateSnapshot().VerifyContentHash();
     }
 
     [Fact]
@@ -467,9 +485,10 @@ public sealed class RegisterTests
     private CommandResult VoidNumber(string number) =>
         _driver.Apply(new VoidNumberCommand("invoices", number, "paper jam"));
 
-    private static string FormatNumber(CommandResult result) => result.NumberTemplate!.Format(result.FirstIdOrOffset);
+    private static string FormatFirstIssuedNumber(CommandResult result) =>
+        result.NumberTemplate!.Format(result.FirstIdOrOffset);
 
-    private static IEnumerable<string> FormatNumbers(CommandResult result)
+    private static IEnumerable<string> FormatIssuedNumbers(CommandResult result)
     {
         for (var id = result.FirstIdOrOffset; id <= result.LastIdOrOffset; id++)
         {

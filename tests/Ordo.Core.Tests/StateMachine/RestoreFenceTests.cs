@@ -10,32 +10,39 @@ public sealed class RestoreFenceTests
     private static readonly DateOnly NovemberDate = new(2026, 11, 30);
     private static readonly DateOnly DecemberDate = new(2026, 12, 1);
     private static readonly ReleaseFenceCommand ReleaseAllFencesCommand = new("");
-    private static readonly ReleaseFenceCommand AllowNewNamesCommand = new("") { AllowNewNamesOrPeriods = true };
+    private static readonly ReleaseFenceCommand ReleaseFenceForNewNamesCommand = new("")
+    {
+        AllowNewNamesOrPeriods = true,
+    };
 
     private StateMachineDriver _driver = new();
 
     public RestoreFenceTests()
     {
         ApplyAndReloadFromSnapshot(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
-        ApplyAndReloadFromSnapshot(CreateMonthlyRegister("inv"));
-        IssueNumber(SeptemberDate);
-        IssueNumber(OctoberDate, key: "order-1");
+        ApplyAndReloadFromSnapshot(BuildCreateMonthlyRegisterCommand("inv"));
+        IssueNumberOrGetStatusName(SeptemberDate);
+        IssueNumberOrGetStatusName(OctoberDate, key: "order-1");
         _driver.NextIds("ids", 10);
     }
 
     [Fact]
     public void Releasing_one_period_leaves_other_periods_fenced()
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ReleaseFenceWithLastNumbers("INV-202612-001");
         Assert.Equal(
             [FencedStatusName, FencedStatusName, "INV-202612-002"],
-            [IssueNumber(OctoberDate), IssueNumber(NovemberDate), IssueNumber(DecemberDate)]
+            [
+                IssueNumberOrGetStatusName(OctoberDate),
+                IssueNumberOrGetStatusName(NovemberDate),
+                IssueNumberOrGetStatusName(DecemberDate),
+            ]
         );
-        Assert.Equal("INV-202610-001", IssueNumber(OctoberDate, key: "order-1"));
+        Assert.Equal("INV-202610-001", IssueNumberOrGetStatusName(OctoberDate, key: "order-1"));
 
         ReleaseFenceWithLastNumbers("INV-202611-000");
-        Assert.Equal("INV-202611-001", IssueNumber(NovemberDate));
+        Assert.Equal("INV-202611-001", IssueNumberOrGetStatusName(NovemberDate));
     }
 
     [Theory]
@@ -49,21 +56,21 @@ public sealed class RestoreFenceTests
             ApplyAndReloadFromSnapshot(remove);
         }
 
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(remove);
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("ids"));
 
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("", SkipIdCount: 2));
-        Assert.Equal(FencedStatusName, NextId("ids"));
+        Assert.Equal(FencedStatusName, NextIdOrGetStatusName("ids"));
 
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids", LastUsedId: 12));
-        Assert.Equal("13", NextId("ids"));
+        Assert.Equal("13", NextIdOrGetStatusName("ids"));
     }
 
     [Fact]
     public void Reopening_a_period_does_not_release_it()
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ReleaseFenceWithLastNumbers("INV-202612-001");
         foreach (var period in new[] { "2026-10", "2026-11" })
         {
@@ -71,7 +78,10 @@ public sealed class RestoreFenceTests
             ApplyAndReloadFromSnapshot(new ClosePeriodCommand("inv", period, IsClosed: false));
         }
 
-        Assert.Equal([FencedStatusName, FencedStatusName], [IssueNumber(OctoberDate), IssueNumber(NovemberDate)]);
+        Assert.Equal(
+            [FencedStatusName, FencedStatusName],
+            [IssueNumberOrGetStatusName(OctoberDate), IssueNumberOrGetStatusName(NovemberDate)]
+        );
     }
 
     [Fact]
@@ -79,21 +89,24 @@ public sealed class RestoreFenceTests
     {
         ApplyAndReloadFromSnapshot(new ClosePeriodCommand("inv", "2026-09"));
         ApplyAndReloadFromSnapshot(new VoidNumberCommand("inv", "INV-202610-001", "paid elsewhere"));
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ReleaseFenceWithLastNumbers("INV-202609-004", "INV-202610-001");
-        Assert.Equal(nameof(CommandStatus.PeriodClosed), IssueNumber(SeptemberDate));
-        Assert.Equal(nameof(CommandStatus.NumberVoided), IssueNumber(OctoberDate, key: "order-1"));
+        Assert.Equal(nameof(CommandStatus.PeriodClosed), IssueNumberOrGetStatusName(SeptemberDate));
+        Assert.Equal(nameof(CommandStatus.NumberVoided), IssueNumberOrGetStatusName(OctoberDate, key: "order-1"));
 
         ApplyAndReloadFromSnapshot(new ClosePeriodCommand("inv", "2026-09", IsClosed: false));
-        Assert.Equal("INV-202609-005", IssueNumber(SeptemberDate));
+        Assert.Equal("INV-202609-005", IssueNumberOrGetStatusName(SeptemberDate));
     }
 
     [Fact]
     public void Allowing_new_periods_leaves_the_periods_of_the_backup_fenced()
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true });
-        Assert.Equal([FencedStatusName, "INV-202612-001"], [IssueNumber(OctoberDate), IssueNumber(DecemberDate)]);
+        Assert.Equal(
+            [FencedStatusName, "INV-202612-001"],
+            [IssueNumberOrGetStatusName(OctoberDate), IssueNumberOrGetStatusName(DecemberDate)]
+        );
         Assert.Equal(
             CommandStatus.RegisterNotFound,
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids") { AllowNewNamesOrPeriods = true })
@@ -102,7 +115,10 @@ public sealed class RestoreFenceTests
             CommandStatus.NotFound,
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("other") { AllowNewNamesOrPeriods = true })
         );
-        Assert.Equal([FencedStatusName, FencedStatusName], [NextId("ids"), NextId("other")]);
+        Assert.Equal(
+            [FencedStatusName, FencedStatusName],
+            [NextIdOrGetStatusName("ids"), NextIdOrGetStatusName("other")]
+        );
     }
 
     [Fact]
@@ -110,25 +126,29 @@ public sealed class RestoreFenceTests
     {
         _driver.NextIds("gone");
         ApplyAndReloadFromSnapshot(new RemoveSequenceCommand("gone"));
-        RestoreFromBackup();
-        ApplyAndReloadFromSnapshot(CreateMonthlyRegister("later"));
+        BackUpAndRestoreState();
+        ApplyAndReloadFromSnapshot(BuildCreateMonthlyRegisterCommand("later"));
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("later") { LastUsedNumbers = ["INV-202612-007"] });
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("declared"));
 
-        ApplyAndReloadFromSnapshot(AllowNewNamesCommand);
-        ApplyAndReloadFromSnapshot(CreateMonthlyRegister("new"));
+        ApplyAndReloadFromSnapshot(ReleaseFenceForNewNamesCommand);
+        ApplyAndReloadFromSnapshot(BuildCreateMonthlyRegisterCommand("new"));
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("gone"));
         Assert.Equal(
             ["1", "1", "INV-202611-001"],
-            [NextId("fresh"), NextId("declared"), IssueNumber(NovemberDate, "new")]
+            [
+                NextIdOrGetStatusName("fresh"),
+                NextIdOrGetStatusName("declared"),
+                IssueNumberOrGetStatusName(NovemberDate, "new"),
+            ]
         );
         Assert.All(
             [
-                NextId("ids"),
-                NextId("gone"),
-                IssueNumber(OctoberDate),
-                IssueNumber(NovemberDate),
-                IssueNumber(NovemberDate, "later"),
+                NextIdOrGetStatusName("ids"),
+                NextIdOrGetStatusName("gone"),
+                IssueNumberOrGetStatusName(OctoberDate),
+                IssueNumberOrGetStatusName(NovemberDate),
+                IssueNumberOrGetStatusName(NovemberDate, "later"),
             ],
             result => Assert.Equal(FencedStatusName, result)
         );
@@ -137,23 +157,26 @@ public sealed class RestoreFenceTests
     [Fact]
     public void Skipping_IDs_does_not_release_a_name_missing_from_the_backup()
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("declared"));
         Assert.Equal(
             CommandStatus.NotFound,
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("later", SkipIdCount: 100))
         );
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("", SkipIdCount: 100));
-        Assert.Equal(["111", FencedStatusName, FencedStatusName], [NextId("ids"), NextId("later"), NextId("declared")]);
+        Assert.Equal(
+            ["111", FencedStatusName, FencedStatusName],
+            [NextIdOrGetStatusName("ids"), NextIdOrGetStatusName("later"), NextIdOrGetStatusName("declared")]
+        );
     }
 
     [Fact]
     public void Sequence_created_by_a_release_can_still_be_declared()
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("later", LastUsedId: 70));
         Assert.Equal(CommandStatus.Ok, ApplyAndReloadFromSnapshot(new CreateSequenceCommand("later")));
-        Assert.Equal("71", NextId("later"));
+        Assert.Equal("71", NextIdOrGetStatusName("later"));
     }
 
     [Theory]
@@ -162,22 +185,31 @@ public sealed class RestoreFenceTests
     public void Inherited_fences_survive_a_release_of_all_names(long skipCount)
     {
         _driver.NextIds("stated");
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("stated", LastUsedId: 5));
         ReleaseFenceWithLastNumbers("INV-202610-003");
 
-        RestoreFromBackup();
-        Assert.Equal([FencedStatusName, FencedStatusName], [NextId("stated"), IssueNumber(OctoberDate)]);
+        BackUpAndRestoreState();
+        Assert.Equal(
+            [FencedStatusName, FencedStatusName],
+            [NextIdOrGetStatusName("stated"), IssueNumberOrGetStatusName(OctoberDate)]
+        );
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("", SkipIdCount: skipCount));
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("", SkipIdCount: skipCount));
-        Assert.Equal($"{6 + skipCount}", NextId("stated"));
-        Assert.Equal(skipCount == 0 ? "INV-202610-004" : FencedStatusName, IssueNumber(OctoberDate));
-        Assert.All([NextId("ids"), NextId("unknown"), IssueNumber(SeptemberDate), IssueNumber(NovemberDate)], result =>
-            Assert.Equal(FencedStatusName, result)
+        Assert.Equal($"{6 + skipCount}", NextIdOrGetStatusName("stated"));
+        Assert.Equal(skipCount == 0 ? "INV-202610-004" : FencedStatusName, IssueNumberOrGetStatusName(OctoberDate));
+        Assert.All(
+            [
+                NextIdOrGetStatusName("ids"),
+                NextIdOrGetStatusName("unknown"),
+                IssueNumberOrGetStatusName(SeptemberDate),
+                IssueNumberOrGetStatusName(NovemberDate),
+            ],
+            result => Assert.Equal(FencedStatusName, result)
         );
 
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids", LastUsedId: 20));
-        Assert.Equal("21", NextId("ids"));
+        Assert.Equal("21", NextIdOrGetStatusName("ids"));
     }
 
     [Theory]
@@ -187,16 +219,16 @@ public sealed class RestoreFenceTests
     [InlineData("unknown", 0)]
     public void Release_without_a_last_number_does_not_lift_an_inherited_fence(string name, long skipCount)
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true }); // Only its known periods stay fenced.
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand(name, SkipIdCount: skipCount))
         );
         Assert.Equal(
             [FencedStatusName, FencedStatusName, FencedStatusName],
-            [NextId("ids"), NextId("unknown"), IssueNumber(OctoberDate)]
+            [NextIdOrGetStatusName("ids"), NextIdOrGetStatusName("unknown"), IssueNumberOrGetStatusName(OctoberDate)]
         );
     }
 
@@ -204,9 +236,9 @@ public sealed class RestoreFenceTests
     public void Never_used_name_can_be_released_from_an_inherited_fence()
     {
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("unused"));
-        ApplyAndReloadFromSnapshot(CreateMonthlyRegister("empty"));
-        RestoreFromBackup();
-        RestoreFromBackup();
+        ApplyAndReloadFromSnapshot(BuildCreateMonthlyRegisterCommand("empty"));
+        BackUpAndRestoreState();
+        BackUpAndRestoreState();
         Assert.All(["unused", "empty", "unknown"], name =>
             Assert.Equal(
                 CommandStatus.Ok,
@@ -220,10 +252,13 @@ public sealed class RestoreFenceTests
             )
         );
         ReleaseFenceWithLastNumbers("INV-202611-000");
-        Assert.Equal(["1", "1", FencedStatusName], [NextId("unused"), NextId("unknown"), NextId("ids")]);
+        Assert.Equal(
+            ["1", "1", FencedStatusName],
+            [NextIdOrGetStatusName("unused"), NextIdOrGetStatusName("unknown"), NextIdOrGetStatusName("ids")]
+        );
         Assert.Equal(
             ["INV-202611-001", "INV-202611-001"],
-            [IssueNumber(NovemberDate, "empty"), IssueNumber(NovemberDate)]
+            [IssueNumberOrGetStatusName(NovemberDate, "empty"), IssueNumberOrGetStatusName(NovemberDate)]
         );
     }
 
@@ -232,29 +267,29 @@ public sealed class RestoreFenceTests
     [InlineData(true)]
     public void Removing_a_sequence_with_assumed_settings_fences_its_name_again(bool restoresAgain)
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("dig", LastUsedId: 2026003));
-        ApplyAndReloadFromSnapshot(AllowNewNamesCommand);
+        ApplyAndReloadFromSnapshot(ReleaseFenceForNewNamesCommand);
         if (restoresAgain)
         {
-            RestoreFromBackup();
+            BackUpAndRestoreState();
             ApplyAndReloadFromSnapshot(ReleaseAllFencesCommand);
         }
 
         ApplyAndReloadFromSnapshot(new RemoveSequenceCommand("dig"));
         ApplyAndReloadFromSnapshot(new CreateRegisterCommand("dig", "{yyyy}{id:000}", new PeriodRule(PeriodKind.Year)));
         ApplyAndReloadFromSnapshot(ReleaseAllFencesCommand);
-        Assert.Equal(FencedStatusName, IssueNumber(DecemberDate, "dig"));
+        Assert.Equal(FencedStatusName, IssueNumberOrGetStatusName(DecemberDate, "dig"));
 
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("dig", LastUsedId: 2026003));
-        Assert.Equal("2026004", IssueNumber(DecemberDate, "dig"));
+        Assert.Equal("2026004", IssueNumberOrGetStatusName(DecemberDate, "dig"));
     }
 
     [Fact]
     public void Recreating_a_sequence_does_not_lift_a_fence()
     {
-        RestoreFromBackup();
-        ApplyAndReloadFromSnapshot(AllowNewNamesCommand);
+        BackUpAndRestoreState();
+        ApplyAndReloadFromSnapshot(ReleaseFenceForNewNamesCommand);
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true });
         ReleaseFenceWithLastNumbers("INV-202601-002"); // January begins on the same day as the year below.
         ApplyAndReloadFromSnapshot(new ArchiveNumbersCommand("inv", "", _driver.State.Position));
@@ -265,9 +300,12 @@ public sealed class RestoreFenceTests
             new CreateRegisterCommand("inv", "INV-{yyyy}-{id}", new PeriodRule(PeriodKind.Year))
         );
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("ids"));
-        Assert.Equal([FencedStatusName, FencedStatusName], [IssueNumber(OctoberDate), NextId("ids")]);
+        Assert.Equal(
+            [FencedStatusName, FencedStatusName],
+            [IssueNumberOrGetStatusName(OctoberDate), NextIdOrGetStatusName("ids")]
+        );
         ReleaseFenceWithLastNumbers("INV-2026-9");
-        Assert.Equal("INV-2026-10", IssueNumber(OctoberDate));
+        Assert.Equal("INV-2026-10", IssueNumberOrGetStatusName(OctoberDate));
     }
 
     [Theory]
@@ -276,45 +314,48 @@ public sealed class RestoreFenceTests
     public void Removed_name_stays_fenced_until_its_last_ID_can_be_recorded(long lastUsedId, CommandStatus status)
     {
         ApplyAndReloadFromSnapshot(new RemoveSequenceCommand("ids"));
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         Assert.Equal(status, ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids", LastUsedId: lastUsedId)));
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("ids"));
-        Assert.Equal(FencedStatusName, NextId("ids"));
+        Assert.Equal(FencedStatusName, NextIdOrGetStatusName("ids"));
 
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids", LastUsedId: lastUsedId));
-        Assert.Equal($"{lastUsedId + 1}", NextId("ids"));
+        Assert.Equal($"{lastUsedId + 1}", NextIdOrGetStatusName("ids"));
     }
 
     [Fact]
     public void Format_change_must_be_repeated_before_releasing_its_numbers()
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         var newFormat = new ReleaseFenceCommand("inv") { LastUsedNumbers = ["RE-202612-005"] };
         Assert.Equal(CommandStatus.NumberNotFound, ApplyAndReloadFromSnapshot(newFormat));
         ReleaseFenceWithLastNumbers("INV-202611-002");
         ApplyAndReloadFromSnapshot(new SetFormatCommand("inv", "RE-{yyyy}{MM}-{id:000}"));
-        Assert.Equal(FencedStatusName, IssueNumber(DecemberDate));
+        Assert.Equal(FencedStatusName, IssueNumberOrGetStatusName(DecemberDate));
 
         Assert.Equal(CommandStatus.Ok, ApplyAndReloadFromSnapshot(newFormat));
-        Assert.Equal(["INV-202611-003", "RE-202612-006"], [IssueNumber(NovemberDate), IssueNumber(DecemberDate)]);
+        Assert.Equal(
+            ["INV-202611-003", "RE-202612-006"],
+            [IssueNumberOrGetStatusName(NovemberDate), IssueNumberOrGetStatusName(DecemberDate)]
+        );
     }
 
     [Fact]
     public void Fence_table_is_empty_after_everything_is_released()
     {
-        RestoreFromBackup();
+        BackUpAndRestoreState();
         ReleaseFenceWithLastNumbers("INV-202610-001");
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids"));
         ApplyAndReloadFromSnapshot(ReleaseAllFencesCommand);
         Assert.True(_driver.State.Sequences.RestoreFences.IsEmpty);
-        Assert.Equal("INV-202611-001", IssueNumber(NovemberDate));
+        Assert.Equal("INV-202611-001", IssueNumberOrGetStatusName(NovemberDate));
     }
 
     [Fact]
     public void Fence_table_stays_bounded_when_sequences_are_released_and_removed()
     {
         var state = new OrdoState(new StateLimits { MaxSequences = 4 });
-        state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
+        state.PrepareForRestoredCluster([1, 2, 3], 1_800_000_000_000);
         var driver = new StateMachineDriver(state);
         CommandStatus CreateReleaseAndRemove(int number)
         {
@@ -327,17 +368,17 @@ public sealed class RestoreFenceTests
         Assert.All(Enumerable.Range(1, 8), number => Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(number)));
         Assert.Equal(CommandStatus.SequenceQuotaExceeded, CreateReleaseAndRemove(9));
 
-        driver.Apply(AllowNewNamesCommand);
+        driver.Apply(ReleaseFenceForNewNamesCommand);
         Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(10));
     }
 
-    private static CreateRegisterCommand CreateMonthlyRegister(string name) =>
+    private static CreateRegisterCommand BuildCreateMonthlyRegisterCommand(string name) =>
         new(name, "INV-{yyyy}{MM}-{id:000}", new PeriodRule(PeriodKind.Month));
 
-    private void RestoreFromBackup()
+    private void BackUpAndRestoreState()
     {
-        var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
-        state.ResetForRestore([1, 2, 3], 1_800_000_000_000);
+        var state = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        state.PrepareForRestoredCluster([1, 2, 3], 1_800_000_000_000);
         _driver = new StateMachineDriver(state);
     }
 
@@ -345,7 +386,7 @@ public sealed class RestoreFenceTests
     private CommandStatus ApplyAndReloadFromSnapshot(Command command)
     {
         var status = _driver.Apply(command).Status;
-        _driver = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        _driver = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
         return status;
     }
 
@@ -356,7 +397,7 @@ public sealed class RestoreFenceTests
         );
 
     /// <summary>Returns the printed number, or the status of the rejection.</summary>
-    private string IssueNumber(DateOnly date, string name = "inv", string? key = null)
+    private string IssueNumberOrGetStatusName(DateOnly date, string name = "inv", string? key = null)
     {
         var result = _driver.Apply(new IssueNumbersCommand(name, date, IdempotencyKey: key));
         return result.Status == CommandStatus.Ok
@@ -364,7 +405,7 @@ public sealed class RestoreFenceTests
             : $"{result.Status}";
     }
 
-    private string NextId(string name)
+    private string NextIdOrGetStatusName(string name)
     {
         var result = _driver.NextIds(name);
         return result.Status == CommandStatus.Ok ? $"{result.FirstIdOrOffset}" : $"{result.Status}";

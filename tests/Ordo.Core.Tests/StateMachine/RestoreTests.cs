@@ -5,7 +5,7 @@ namespace Ordo.StateMachine.Tests;
 /// </summary>
 public sealed class RestoreTests
 {
-    private const long NowMs = 1_800_000_000_000;
+    private const long RestoreTimeUnixMs = 1_800_000_000_000;
 
     private readonly StateMachineDriver _driver = new();
 
@@ -20,7 +20,7 @@ public sealed class RestoreTests
     [Fact]
     public void Sequence_is_fenced_after_a_restore_until_it_is_released()
     {
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         var rejected = restored.NextIds("a");
         Assert.Equal((CommandStatus.FencedAfterRestore, 11), (rejected.Status, rejected.FirstIdOrOffset));
         Assert.Equal(
@@ -46,7 +46,7 @@ public sealed class RestoreTests
     [InlineData(0, 5, 60)]
     public void Fence_release_keeps_IDs_aligned_to_the_step(long lastUsedId, long skipCount, long expectedNextId)
     {
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("tens", lastUsedId, skipCount));
         Assert.Equal(expectedNextId, restored.NextIds("tens").FirstIdOrOffset);
     }
@@ -54,7 +54,7 @@ public sealed class RestoreTests
     [Fact]
     public void Sequence_missing_from_the_backup_resumes_after_the_last_used_ID()
     {
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("c", LastUsedId: 70));
         Assert.Equal(71, restored.NextIds("c").FirstIdOrOffset);
     }
@@ -62,7 +62,7 @@ public sealed class RestoreTests
     [Fact]
     public void Releasing_all_sequences_does_not_affect_those_already_released()
     {
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("a"));
         restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 100));
         Assert.Equal((11, 102), (restored.NextIds("a").FirstIdOrOffset, restored.NextIds("b").FirstIdOrOffset));
@@ -77,7 +77,7 @@ public sealed class RestoreTests
     [Fact]
     public void Releasing_all_fences_fails_if_one_sequence_would_be_exhausted()
     {
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         Assert.Equal(
             CommandStatus.SequenceExhausted,
             restored.Apply(new ReleaseFenceCommand("", SkipIdCount: long.MaxValue / 10)).Status
@@ -104,8 +104,8 @@ public sealed class RestoreTests
             IssueRandomIds(driver, random.Next(20));
             var backup = driver.State.ToSnapshotBytes();
             IssueRandomIds(driver, random.Next(20));
-            var state = SnapshotHelpers.Load(backup);
-            state.ResetForRestore([1, 2, 3], NowMs);
+            var state = SnapshotHelpers.LoadStateFromSnapshot(backup);
+            state.PrepareForRestoredCluster([1, 2, 3], RestoreTimeUnixMs);
             var restored = new StateMachineDriver(state);
             foreach (var (name, lastUsedId) in lastIssued.ToList())
             {
@@ -139,30 +139,32 @@ public sealed class RestoreTests
     {
         _driver.NextIds("gone", 30);
         _driver.Apply(new RemoveSequenceCommand("gone"));
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("gone", lastUsedId));
-        var result = new StateMachineDriver(SnapshotHelpers.Load(restored.State.ToSnapshotBytes())).NextIds("gone");
+        var result = new StateMachineDriver(
+            SnapshotHelpers.LoadStateFromSnapshot(restored.State.ToSnapshotBytes())
+        ).NextIds("gone");
         Assert.Equal((status, expectedNextId), (result.Status, result.FirstIdOrOffset));
     }
 
     [Fact]
     public void Stored_fence_rejection_survives_a_snapshot()
     {
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             restored.Apply(new NextIdsCommand("a"), new SessionRequestId(restored.OpenSession(), 1, 1)).Status
         );
-        Assert.Equal(restored.State.Hash, SnapshotHelpers.Load(restored.State.ToSnapshotBytes()).Hash);
+        Assert.Equal(restored.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(restored.State.ToSnapshotBytes()).Hash);
     }
 
     [Fact]
     public void Fences_survive_a_snapshot()
     {
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("b"));
         restored.Apply(new ReleaseFenceCommand("a"));
-        var loaded = SnapshotHelpers.Load(restored.State.ToSnapshotBytes());
+        var loaded = SnapshotHelpers.LoadStateFromSnapshot(restored.State.ToSnapshotBytes());
         Assert.Equal(restored.State.Hash, loaded.Hash);
         Assert.Equal(CommandStatus.FencedAfterRestore, new StateMachineDriver(loaded).NextIds("tens").Status);
     }
@@ -173,7 +175,7 @@ public sealed class RestoreTests
         var session = _driver.OpenSession();
         _driver.Apply(new SetTopicCommand("news", default));
         var (position, id) = (_driver.State.Position, _driver.State.Topics.Find("news")!.Id);
-        var restored = RestoreFromBackup();
+        var restored = BackUpAndRestoreIntoNewDriver();
         Assert.True(restored.State.Position > position + (1UL << 50));
         Assert.Equal(
             CommandStatus.SessionNotFound,
@@ -182,11 +184,11 @@ public sealed class RestoreTests
         Assert.NotEqual(id, restored.State.Topics.Find("news")!.Id);
     }
 
-    private StateMachineDriver RestoreFromBackup()
+    private StateMachineDriver BackUpAndRestoreIntoNewDriver()
     {
-        var state = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
-        state.ResetForRestore([1, 2, 3], NowMs);
-        state.CreateSnapshot().Verify();
+        var state = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
+        state.PrepareForRestoredCluster([1, 2, 3], RestoreTimeUnixMs);
+        state.CreateSnapshot().VerifyContentHash();
         return new StateMachineDriver(state);
     }
 }

@@ -7,20 +7,20 @@ public sealed class SequenceTests
     [Fact]
     public void IDs_are_consecutive()
     {
-        Assert.Equal((1, 1), GetIdRange(_driver.NextIds()));
-        Assert.Equal((2, 6), GetIdRange(_driver.NextIds(count: 5)));
-        Assert.Equal((7, 7), GetIdRange(_driver.NextIds()));
+        Assert.Equal((1, 1), AssertOkAndGetIdRange(_driver.NextIds()));
+        Assert.Equal((2, 6), AssertOkAndGetIdRange(_driver.NextIds(count: 5)));
+        Assert.Equal((7, 7), AssertOkAndGetIdRange(_driver.NextIds()));
     }
 
     [Fact]
     public void Sequence_honors_its_start_and_step()
     {
-        _driver.Apply(new CreateSequenceCommand("a", Start: 100, Step: 10));
+        _driver.Apply(new CreateSequenceCommand("a", StartId: 100, Step: 10));
         Assert.Equal(90, _driver.GetSequence().LastId);
 
         var result = _driver.NextIds(count: 3);
 
-        Assert.Equal((100, 120), GetIdRange(result));
+        Assert.Equal((100, 120), AssertOkAndGetIdRange(result));
         Assert.Equal(10, result.SequenceStep);
         Assert.Equal(120, _driver.GetSequence().LastId);
     }
@@ -28,16 +28,16 @@ public sealed class SequenceTests
     [Fact]
     public void Sequence_can_start_at_zero_with_a_large_step()
     {
-        _driver.Apply(new CreateSequenceCommand("a", Start: 0, Step: SequenceRules.MaxStep));
-        Assert.Equal((0, SequenceRules.MaxStep), GetIdRange(_driver.NextIds(count: 2)));
+        _driver.Apply(new CreateSequenceCommand("a", StartId: 0, Step: SequenceRules.MaxStep));
+        Assert.Equal((0, SequenceRules.MaxStep), AssertOkAndGetIdRange(_driver.NextIds(count: 2)));
     }
 
     [Fact]
     public void Sequence_is_exhausted_after_Int64_MaxValue()
     {
-        _driver.Apply(new CreateSequenceCommand("a", Start: long.MaxValue - 2));
+        _driver.Apply(new CreateSequenceCommand("a", StartId: long.MaxValue - 2));
         Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: 4).Status);
-        Assert.Equal((long.MaxValue - 2, long.MaxValue), GetIdRange(_driver.NextIds(count: 3)));
+        Assert.Equal((long.MaxValue - 2, long.MaxValue), AssertOkAndGetIdRange(_driver.NextIds(count: 3)));
         Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds().Status);
         Assert.Equal(long.MaxValue, _driver.GetSequence().LastId);
     }
@@ -45,8 +45,8 @@ public sealed class SequenceTests
     [Fact]
     public void Step_that_would_overflow_exhausts_the_sequence()
     {
-        _driver.Apply(new CreateSequenceCommand("a", Start: long.MaxValue, Step: SequenceRules.MaxStep));
-        Assert.Equal((long.MaxValue, long.MaxValue), GetIdRange(_driver.NextIds()));
+        _driver.Apply(new CreateSequenceCommand("a", StartId: long.MaxValue, Step: SequenceRules.MaxStep));
+        Assert.Equal((long.MaxValue, long.MaxValue), AssertOkAndGetIdRange(_driver.NextIds()));
         Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: SequenceRules.MaxIdsPerCommand).Status);
     }
 
@@ -55,8 +55,8 @@ public sealed class SequenceTests
     {
         Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false).Status);
         Assert.Equal(0, _driver.State.Sequences.Count);
-        Assert.Equal((1, 1), GetIdRange(_driver.NextIds(create: true)));
-        Assert.Equal((2, 2), GetIdRange(_driver.NextIds(create: false)));
+        Assert.Equal((1, 1), AssertOkAndGetIdRange(_driver.NextIds(create: true)));
+        Assert.Equal((2, 2), AssertOkAndGetIdRange(_driver.NextIds(create: false)));
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class SequenceTests
 
         var created = _driver.Apply(new CreateSequenceCommand("a"));
         Assert.Equal((CommandStatus.Ok, false, 11), (created.Status, created.AlreadyExisted, created.FirstIdOrOffset));
-        Assert.Equal((1, 1), GetIdRange(_driver.NextIds()));
+        Assert.Equal((1, 1), AssertOkAndGetIdRange(_driver.NextIds()));
         Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).FirstIdOrOffset);
     }
 
@@ -151,12 +151,12 @@ public sealed class SequenceTests
 
         _driver.Apply(new RemoveSequenceCommand("b"));
 
-        Assert.Equal(["0", "B", "Z"], ListNames("", 3));
-        Assert.Equal(["_", "a", "a-1"], ListNames("Z", 3));
-        Assert.Equal(["a.1", "a:1"], ListNames("a-1", 3));
-        Assert.Equal(["a", "a-1", "a.1", "a:1"], ListNames("`", 10));
-        Assert.Empty(ListNames("a:1", 10));
-        Assert.Empty(ListNames("", 0));
+        Assert.Equal(["0", "B", "Z"], ListSequenceNames("", 3));
+        Assert.Equal(["_", "a", "a-1"], ListSequenceNames("Z", 3));
+        Assert.Equal(["a.1", "a:1"], ListSequenceNames("a-1", 3));
+        Assert.Equal(["a", "a-1", "a.1", "a:1"], ListSequenceNames("`", 10));
+        Assert.Empty(ListSequenceNames("a:1", 10));
+        Assert.Empty(ListSequenceNames("", 0));
     }
 
     [Fact]
@@ -181,12 +181,12 @@ public sealed class SequenceTests
         Assert.Equal(time + 1, _driver.State.ClusterTimeMs);
     }
 
-    private static (long First, long Last) GetIdRange(CommandResult result)
+    private static (long First, long Last) AssertOkAndGetIdRange(CommandResult result)
     {
         Assert.Equal(CommandStatus.Ok, result.Status);
         return (result.FirstIdOrOffset, result.LastIdOrOffset);
     }
 
-    private IEnumerable<string> ListNames(string after, int limit) =>
+    private IEnumerable<string> ListSequenceNames(string after, int limit) =>
         _driver.State.Sequences.List(after, limit).Select(info => info.Name);
 }

@@ -61,7 +61,7 @@ public sealed class SessionTests
         ApplyNextIdsInSession(id, 2, 1);
         ApplyNextIdsInSession(id, 3, 3);
 
-        Assert.Equal(1, _driver.State.Sessions.ResponseCount);
+        Assert.Equal(1, _driver.State.Sessions.StoredResponseCount);
         Assert.Equal(CommandStatus.ResponseDiscarded, ApplyNextIdsInSession(id, 2, 1).Status);
         Assert.Equal(CommandStatus.ResponseDiscarded, ApplyNextIdsInSession(id, 1, 1).Status);
         Assert.Equal(
@@ -75,19 +75,19 @@ public sealed class SessionTests
     public void Rejects_a_request_beyond_the_window_of_1024_responses()
     {
         var id = _driver.OpenSession();
-        for (ulong number = 10; number < 10 + SessionRequestId.WindowSize; number++)
+        for (ulong number = 10; number < 10 + SessionRequestId.RequestWindowSize; number++)
         {
             Assert.Equal(CommandStatus.Ok, ApplyNextIdsInSession(id, number, 10).Status);
         }
 
-        Assert.Equal(SessionRequestId.WindowSize, _driver.State.Sessions.ResponseCount);
+        Assert.Equal(SessionRequestId.RequestWindowSize, _driver.State.Sessions.StoredResponseCount);
         Assert.Equal(
             CommandStatus.SessionWindowExceeded,
-            ApplyNextIdsInSession(id, 10 + SessionRequestId.WindowSize, 10).Status
+            ApplyNextIdsInSession(id, 10 + SessionRequestId.RequestWindowSize, 10).Status
         );
-        Assert.Equal(CommandStatus.Ok, ApplyNextIdsInSession(id, 10 + SessionRequestId.WindowSize, 11).Status);
-        Assert.Equal(SessionRequestId.WindowSize, _driver.State.Sessions.ResponseCount);
-        Assert.Equal(SessionRequestId.WindowSize + 1, _driver.GetSequence().LastId);
+        Assert.Equal(CommandStatus.Ok, ApplyNextIdsInSession(id, 10 + SessionRequestId.RequestWindowSize, 11).Status);
+        Assert.Equal(SessionRequestId.RequestWindowSize, _driver.State.Sessions.StoredResponseCount);
+        Assert.Equal(SessionRequestId.RequestWindowSize + 1, _driver.GetSequence().LastId);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class SessionTests
 
         Assert.Equal(CommandStatus.SessionNotFound, _driver.Apply(new CloseSessionCommand(id)).Status);
         Assert.Equal(CommandStatus.SessionNotFound, ApplyNextIdsInSession(id, 2, 1).Status);
-        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.ResponseCount));
+        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.StoredResponseCount));
         Assert.Equal(1, _driver.GetSequence().LastId);
     }
 
@@ -134,8 +134,8 @@ public sealed class SessionTests
             CommandStatus.Ok,
             _driver.Apply(new CloseSessionCommand(id), new SessionRequestId(id, 1, 1)).Status
         );
-        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.ResponseCount));
-        _driver.State.CreateSnapshot().Verify();
+        Assert.Equal((0, 0), (_driver.State.Sessions.Count, _driver.State.Sessions.StoredResponseCount));
+        _driver.State.CreateSnapshot().VerifyContentHash();
     }
 
     [Fact]
@@ -166,7 +166,7 @@ public sealed class SessionTests
 
         Assert.Equal(CommandStatus.SessionNotFound, last.Status);
         Assert.Equal(1, driver.State.Sessions.Count);
-        Assert.False(driver.State.TryGetStoredResult(ids[1], 1, out _));
+        Assert.False(driver.State.TryGetStoredSessionResult(ids[1], 1, out _));
     }
 
     [Fact]
@@ -174,10 +174,10 @@ public sealed class SessionTests
     {
         var id = _driver.OpenSession();
         var result = ApplyNextIdsInSession(id, 4, 2);
-        Assert.True(_driver.State.TryGetStoredResult(id, 4, out var response));
+        Assert.True(_driver.State.TryGetStoredSessionResult(id, 4, out var response));
         Assert.Equal(result, response);
-        Assert.False(_driver.State.TryGetStoredResult(id, 3, out _));
-        Assert.False(_driver.State.TryGetStoredResult(id + 1, 4, out _));
+        Assert.False(_driver.State.TryGetStoredSessionResult(id, 3, out _));
+        Assert.False(_driver.State.TryGetStoredSessionResult(id + 1, 4, out _));
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class SessionTests
         var keyedCommand = new NextIdsCommand("a", 2, IdempotencyKey: "k");
         var byNumber = ApplyNextIdsInSession(id, 1, 1);
         var byKey = _driver.Apply(keyedCommand);
-        var restored = SnapshotHelpers.Load(_driver.State.ToSnapshotBytes());
+        var restored = SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes());
 
         Assert.True(
             restored.TryFindStoredResult(
@@ -284,7 +284,7 @@ public sealed class SessionTests
         var next = new NextIdsCommand("a", IdempotencyKey: "k");
         _driver.Apply(next, new SessionRequestId(id, 1, 1));
         _driver.Apply(next, new SessionRequestId(id, 2, 1));
-        var restored = new StateMachineDriver(SnapshotHelpers.Load(_driver.State.ToSnapshotBytes()));
+        var restored = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
 
         Assert.All([_driver, restored], driver =>
         {
@@ -303,10 +303,10 @@ public sealed class SessionTests
         var id = _driver.OpenSession();
         var request = new SessionRequestId(id, 1, 1);
         var first = _driver.State.Apply(
-            _driver.Encode(new Origin(new Primitives.MemberId(2), 1, 1), new NextIdsCommand("a"), request)
+            _driver.EncodeCommand(new Origin(new Primitives.MemberId(2), 1, 1), new NextIdsCommand("a"), request)
         );
         var second = _driver.State.Apply(
-            _driver.Encode(new Origin(new Primitives.MemberId(3), 1, 1), new NextIdsCommand("a"), request)
+            _driver.EncodeCommand(new Origin(new Primitives.MemberId(3), 1, 1), new NextIdsCommand("a"), request)
         );
 
         Assert.Equal(first.Result with { IsReplayed = true }, second.Result);

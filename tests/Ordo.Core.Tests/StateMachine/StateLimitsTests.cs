@@ -91,7 +91,10 @@ public sealed class StateLimitsTests
         var commands = Enumerable
             .Range(1, 2000)
             .Select(number =>
-                driver.Encode(new Origin(new Primitives.MemberId(1), 1, (ulong)number), new NextIdsCommand("invoices"))
+                driver.EncodeCommand(
+                    new Origin(new Primitives.MemberId(1), 1, (ulong)number),
+                    new NextIdsCommand("invoices")
+                )
             )
             .ToArray();
         foreach (var command in commands.AsSpan(0, 1000))

@@ -10,8 +10,8 @@ internal sealed class StateMachineDriver(OrdoState state)
     public const long HourMs = 60 * 60 * 1000;
     public const long DayMs = 24 * HourMs;
 
-    private readonly ByteWriter _writer = new();
-    private ulong _commandNumber = state.GetLastAppliedCommandId(new MemberId(1)).Number;
+    private readonly ByteWriter _encodeBuffer = new();
+    private ulong _lastCommandNumber = state.GetLastAppliedCommandId(new MemberId(1)).Number;
 
     public StateMachineDriver()
         : this(new OrdoState()) { }
@@ -28,23 +28,28 @@ internal sealed class StateMachineDriver(OrdoState state)
     public long WallClockMs { get; set; } = 1000;
 
     /// <summary>The sender of the commands.</summary>
-    public Principal Principal { get; set; } = Principal.System;
+    public Principal SenderPrincipal { get; set; } = Principal.System;
 
     public void SetTopicQuota(long bytes) =>
-        Apply(new SetQuotasCommand(State.Quotas.CurrentQuotas with { MaxTopicBytes = bytes }));
+        Apply(new SetQuotasCommand(State.Quotas.CurrentQuotas with { MaxTotalTopicBytes = bytes }));
 
     /// <summary>Applies one command for another principal.</summary>
     public CommandResult ApplyAs(Principal principal, Command command, SessionRequestId? sessionRequestId = null)
     {
-        var previous = Principal;
-        Principal = principal;
+        var previous = SenderPrincipal;
+        SenderPrincipal = principal;
         var result = Apply(command, sessionRequestId);
-        Principal = previous;
+        SenderPrincipal = previous;
         return result;
     }
 
     /// <summary>Creates or updates a user, and returns it.</summary>
-    public AccessUser GrantPermission(string name, Permission permission, string prefix = "", int quotaPercent = 0)
+    public AccessUser CreateOrUpdateUserWithPermission(
+        string name,
+        Permission permission,
+        string prefix = "",
+        int quotaPercent = 0
+    )
     {
         var command = new SetAccessCommand(name, default, [new AccessRule(permission, prefix)])
         {
@@ -59,18 +64,29 @@ internal sealed class StateMachineDriver(OrdoState state)
 
     public CommandResult Apply(Command command, SessionRequestId? sessionRequestId = null)
     {
-        var applied = State.Apply(Encode(new Origin(new MemberId(1), 1, ++_commandNumber), command, sessionRequestId));
+        var applied = State.Apply(
+            EncodeCommand(new Origin(new MemberId(1), 1, ++_lastCommandNumber), command, sessionRequestId)
+        );
         Assert.Equal(ApplyOutcome.Applied, applied.Outcome);
         return applied.Result;
     }
 
-    public ApplyOutcome Apply(Origin origin) => State.Apply(Encode(origin, new NextIdsCommand("a"))).Outcome;
+    public ApplyOutcome ApplyNextIdsFromOrigin(Origin origin) =>
+        State.Apply(EncodeCommand(origin, new NextIdsCommand("a"))).Outcome;
 
-    public byte[] Encode(Origin origin, Command command, SessionRequestId? sessionRequestId = null)
+    public byte[] EncodeCommand(Origin origin, Command command, SessionRequestId? sessionRequestId = null)
     {
-        _writer.Clear();
-        CommandCodec.Encode(_writer, origin, ClusterTimeMs, sessionRequestId, command, WallClockMs, Principal);
-        return _writer.ToArray();
+        _encodeBuffer.Clear();
+        CommandCodec.Encode(
+            _encodeBuffer,
+            origin,
+            ClusterTimeMs,
+            sessionRequestId,
+            command,
+            WallClockMs,
+            SenderPrincipal
+        );
+        return _encodeBuffer.ToArray();
     }
 
     public ulong OpenSession() => Apply(new OpenSessionCommand()).SessionId;
@@ -89,22 +105,22 @@ internal static class SnapshotHelpers
     public static byte[] ToBytes(this StateSnapshot snapshot)
     {
         var writer = new ByteWriter();
-        snapshot.Write(writer.WriteBytes);
+        snapshot.VerifyAndWriteInChunks(writer.WriteBytes);
         return writer.ToArray();
     }
 
-    public static OrdoState Load(byte[] snapshot)
+    public static OrdoState LoadStateFromSnapshot(byte[] snapshot)
     {
         var loader = new StateSnapshotLoader();
-        loader.AppendChunk(snapshot);
-        return loader.Finish();
+        loader.LoadChunk(snapshot);
+        return loader.VerifyCompleteAndGetState();
     }
 
-    public static OrdoState Load(byte[] snapshot, StateLimits limits)
+    public static OrdoState LoadStateFromSnapshot(byte[] snapshot, StateLimits limits)
     {
         var loader = new StateSnapshotLoader(limits);
-        loader.AppendChunk(snapshot);
-        return loader.Finish();
+        loader.LoadChunk(snapshot);
+        return loader.VerifyCompleteAndGetState();
     }
 }
 
@@ -114,17 +130,17 @@ internal static class StateInspectionExtensions
     /// A sum over all that a state holds besides its clock and what was applied of each member: a refusal leaves it as
     /// it was.
     /// </summary>
-    public static ulong ComputeDataHash(this OrdoState state)
+    public static ulong ComputeHashExcludingApplyProgress(this OrdoState state)
     {
-        var progressHash = new ContentHash();
-        progressHash.Add(new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ChainHash));
+        var progressHash = new IncrementalStateHash();
+        progressHash.Add(new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ResultChainHash));
         var (incarnation, number) = state.GetLastAppliedCommandId(new MemberId(1));
         progressHash.Add(new LastAppliedCommandRow(new MemberId(1), incarnation, number));
         return state.Hash.ContentHash - progressHash.Value;
     }
 
     /// <summary>What a session keeps under one of its numbers.</summary>
-    public static bool TryGetStoredResult(
+    public static bool TryGetStoredSessionResult(
         this OrdoState state,
         ulong sessionRequestId,
         ulong number,

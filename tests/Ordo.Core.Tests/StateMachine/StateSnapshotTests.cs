@@ -4,7 +4,7 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class StateSnapshotTests
 {
-    private const int StepCount = 2000;
+    private const int CommandsPerSeed = 2000;
     private const string DefaultQuotasRecordHex = "19 8080808001 808080C002";
 
     [Fact]
@@ -12,10 +12,10 @@ public sealed class StateSnapshotTests
     {
         foreach (var seed in TestSeed.GetSeeds(5))
         {
-            var workload = new RandomWorkload(seed);
-            var first = new OrdoState(RandomWorkload.Limits);
-            var second = new OrdoState(RandomWorkload.Limits);
-            for (var step = 0; step < StepCount; step++)
+            var workload = new RandomCommandWorkload(seed);
+            var first = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            var second = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            for (var step = 0; step < CommandsPerSeed; step++)
             {
                 var bytes = workload.NextEncodedCommand();
                 var applied = first.Apply(bytes);
@@ -33,15 +33,18 @@ public sealed class StateSnapshotTests
         foreach (var seed in TestSeed.GetSeeds(10))
         {
             var random = new SeededRandom(seed);
-            var workload = new RandomWorkload(seed);
-            var original = new OrdoState(RandomWorkload.Limits);
-            var restored = new OrdoState(RandomWorkload.Limits);
-            for (var step = 0; step < StepCount; step++)
+            var workload = new RandomCommandWorkload(seed);
+            var original = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            var restored = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            for (var step = 0; step < CommandsPerSeed; step++)
             {
                 if (random.NextBool(0.02))
                 {
                     var snapshot = original.ToSnapshotBytes();
-                    restored = SnapshotHelpers.Load(restored.ToSnapshotBytes(), RandomWorkload.Limits);
+                    restored = SnapshotHelpers.LoadStateFromSnapshot(
+                        restored.ToSnapshotBytes(),
+                        RandomCommandWorkload.SmallStateLimits
+                    );
                     Assert.True(
                         snapshot.AsSpan().SequenceEqual(restored.ToSnapshotBytes()),
                         $"seed {seed}, step {step}: other bytes"
@@ -65,10 +68,10 @@ public sealed class StateSnapshotTests
     {
         foreach (var seed in TestSeed.GetSeeds(5))
         {
-            var workload = new RandomWorkload(seed);
-            var state = new OrdoState(RandomWorkload.Limits);
+            var workload = new RandomCommandWorkload(seed);
+            var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
             var captured = new List<(StateSnapshot Snapshot, byte[] Bytes)>();
-            for (var step = 0; step < StepCount; step++)
+            for (var step = 0; step < CommandsPerSeed; step++)
             {
                 if (step % 100 == 0)
                 {
@@ -89,9 +92,9 @@ public sealed class StateSnapshotTests
     {
         foreach (var seed in TestSeed.GetSeeds(5))
         {
-            var workload = new RandomWorkload(seed);
-            var state = new OrdoState(RandomWorkload.Limits);
-            for (var step = 0; step < StepCount; step++)
+            var workload = new RandomCommandWorkload(seed);
+            var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+            for (var step = 0; step < CommandsPerSeed; step++)
             {
                 workload.ObserveResult(state.Apply(workload.NextEncodedCommand()).Result);
                 Assert.True(
@@ -111,15 +114,15 @@ public sealed class StateSnapshotTests
         var snapshot = state.ToSnapshotBytes();
         for (var round = 0; round < 50; round++)
         {
-            var loader = new StateSnapshotLoader(RandomWorkload.Limits);
+            var loader = new StateSnapshotLoader(RandomCommandWorkload.SmallStateLimits);
             for (var offset = 0; offset < snapshot.Length; )
             {
                 var length = Math.Min(snapshot.Length - offset, random.Next(random.NextBool(0.5) ? 4 : 200));
-                loader.AppendChunk(snapshot.AsSpan(offset, length));
+                loader.LoadChunk(snapshot.AsSpan(offset, length));
                 offset += length;
             }
 
-            Assert.True(state.Hash == loader.Finish().Hash, $"seed {seed}, round {round}");
+            Assert.True(state.Hash == loader.VerifyCompleteAndGetState().Hash, $"seed {seed}, round {round}");
         }
     }
 
@@ -151,7 +154,7 @@ public sealed class StateSnapshotTests
     {
         var snapshot = new OrdoState().ToSnapshotBytes();
         snapshot[0] = StateSnapshot.FormatVersion + 1;
-        var exception = Assert.Throws<StateCorruptException>(() => SnapshotHelpers.Load(snapshot));
+        var exception = Assert.Throws<StateCorruptException>(() => SnapshotHelpers.LoadStateFromSnapshot(snapshot));
         Assert.Equal(
             $"The state image has format version {StateSnapshot.FormatVersion + 1}; this program reads only version {StateSnapshot.FormatVersion}. Use the version of Ordo that wrote it.",
             exception.Message
@@ -163,45 +166,45 @@ public sealed class StateSnapshotTests
     {
         var state = CreatePopulatedState(seed: 1);
         Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.Load(
+            SnapshotHelpers.LoadStateFromSnapshot(
                 state.ToSnapshotBytes(),
-                RandomWorkload.Limits with
+                RandomCommandWorkload.SmallStateLimits with
                 {
                     MaxSequences = state.Sequences.Count - 1,
                 }
             )
         );
         Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.Load(
+            SnapshotHelpers.LoadStateFromSnapshot(
                 state.ToSnapshotBytes(),
-                RandomWorkload.Limits with
+                RandomCommandWorkload.SmallStateLimits with
                 {
                     MaxIdempotencyKeys = state.IdempotencyKeyCount - 1,
                 }
             )
         );
         Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.Load(
+            SnapshotHelpers.LoadStateFromSnapshot(
                 state.ToSnapshotBytes(),
-                RandomWorkload.Limits with
+                RandomCommandWorkload.SmallStateLimits with
                 {
                     MaxSessions = state.Sessions.Count - 1,
                 }
             )
         );
         Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.Load(
+            SnapshotHelpers.LoadStateFromSnapshot(
                 state.ToSnapshotBytes(),
-                RandomWorkload.Limits with
+                RandomCommandWorkload.SmallStateLimits with
                 {
-                    MaxStoredResponses = state.Sessions.ResponseCount - 1,
+                    MaxStoredResponses = state.Sessions.StoredResponseCount - 1,
                 }
             )
         );
         Assert.Throws<StateCorruptException>(() =>
-            SnapshotHelpers.Load(
+            SnapshotHelpers.LoadStateFromSnapshot(
                 state.ToSnapshotBytes(),
-                RandomWorkload.Limits with
+                RandomCommandWorkload.SmallStateLimits with
                 {
                     MaxTopics = state.Topics.Count - 1,
                 }
@@ -219,11 +222,11 @@ public sealed class StateSnapshotTests
         }
 
         var sizes = new List<int>();
-        driver.State.CreateSnapshot().Write(chunk => sizes.Add(chunk.Length));
+        driver.State.CreateSnapshot().VerifyAndWriteInChunks(chunk => sizes.Add(chunk.Length));
 
         Assert.True(sizes.Count > 3);
-        Assert.All(sizes, size => Assert.InRange(size, 1, StateSnapshot.ChunkBytes + 1024));
-        Assert.Equal(driver.State.Hash, SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).Hash);
+        Assert.All(sizes, size => Assert.InRange(size, 1, StateSnapshot.TargetChunkSizeBytes + 1024));
+        Assert.Equal(driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()).Hash);
     }
 
     [Fact]
@@ -251,16 +254,16 @@ public sealed class StateSnapshotTests
     public void Encoding_matches_the_documented_format()
     {
         var driver = new StateMachineDriver { ClusterTimeMs = 1000 };
-        driver.Apply(new CreateSequenceCommand("ab", Start: 10, Step: 5, IdempotencyKeyRetentionMs: 2000));
+        driver.Apply(new CreateSequenceCommand("ab", StartId: 10, Step: 5, IdempotencyKeyRetentionMs: 2000));
         var id = driver.OpenSession();
         driver.Apply(new NextIdsCommand("ab", 2, true, "k"), new SessionRequestId(id, 7, 6));
-        driver.Apply(new CreateSequenceCommand("c", Start: 6));
+        driver.Apply(new CreateSequenceCommand("c", StartId: 6));
         driver.Apply(new RemoveSequenceCommand("c"));
 
         var digest = FormatUInt64AsHex(Hash64.Compute(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
-        AssertRecords(
+        AssertSnapshotRecordsHex(
             driver.State,
-            $"01 0500000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ChainHash)}",
+            $"01 0500000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
             "02 01000000 0100000000000000 0500000000000000",
             "03 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
             "04 01 6B 05 0A B817 00",
@@ -296,9 +299,9 @@ public sealed class StateSnapshotTests
             )
         );
         var digest = Convert.ToHexString(writer.WrittenSpan);
-        AssertRecords(
+        AssertSnapshotRecordsHex(
             driver.State,
-            $"01 0800000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ChainHash)}",
+            $"01 0800000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
             "02 01000000 0100000000000000 0800000000000000",
             "08 02",
             $"09 02 6162 {FormatUInt64AsHex(TopicIds.Create(2, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
@@ -316,7 +319,7 @@ public sealed class StateSnapshotTests
 
     /// <summary>Asserts that a snapshot consists of the format version, these records and the end record.</summary>
     /// <param name="records">In hexadecimal, without their length. Spaces separate the fields.</param>
-    private static void AssertRecords(OrdoState state, params string[] records)
+    private static void AssertSnapshotRecordsHex(OrdoState state, params string[] records)
     {
         var expected = records
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
@@ -335,20 +338,20 @@ public sealed class StateSnapshotTests
             state.Sequences.Count,
             state.IdempotencyKeyCount,
             state.Sessions.Count,
-            state.Sessions.ResponseCount,
+            state.Sessions.StoredResponseCount,
             state.Topics.TotalSizeBytes
         );
 
     /// <summary>A state with something of everything.</summary>
     private static OrdoState CreatePopulatedState(ulong seed)
     {
-        var workload = new RandomWorkload(seed);
-        var state = new OrdoState(RandomWorkload.Limits);
+        var workload = new RandomCommandWorkload(seed);
+        var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
         while (
             state.Position < 200
             || Math.Min(
                 Math.Min(state.Sequences.Count, state.IdempotencyKeyCount),
-                Math.Min(state.Sessions.Count, state.Sessions.ResponseCount)
+                Math.Min(state.Sessions.Count, state.Sessions.StoredResponseCount)
             ) < 2
             || !state
                 .Topics.List("", 100)
@@ -365,7 +368,7 @@ public sealed class StateSnapshotTests
     {
         try
         {
-            SnapshotHelpers.Load(snapshot, RandomWorkload.Limits);
+            SnapshotHelpers.LoadStateFromSnapshot(snapshot, RandomCommandWorkload.SmallStateLimits);
             return false;
         }
         catch (StateCorruptException)

@@ -9,11 +9,11 @@ public sealed class TopicTests
     [Fact]
     public void Offsets_are_consecutive_per_topic_and_within_a_batch()
     {
-        Assert.Equal((1, 1), GetOffsetRange(_topicDriver.Publish("x")));
-        Assert.Equal((2, 4), GetOffsetRange(_topicDriver.Publish("a", "b", "c")));
-        Assert.Equal((1, 1), GetOffsetRange(_topicDriver.PublishTo("other", key: null, "y")));
-        Assert.Equal((5, 5), GetOffsetRange(_topicDriver.Publish("z")));
-        Assert.Equal("1x 2a 3b 4c 5z", _topicDriver.FormatMessages());
+        Assert.Equal((1, 1), AssertOkAndGetOffsetRange(_topicDriver.Publish("x")));
+        Assert.Equal((2, 4), AssertOkAndGetOffsetRange(_topicDriver.Publish("a", "b", "c")));
+        Assert.Equal((1, 1), AssertOkAndGetOffsetRange(_topicDriver.PublishTo("other", key: null, "y")));
+        Assert.Equal((5, 5), AssertOkAndGetOffsetRange(_topicDriver.Publish("z")));
+        Assert.Equal("1x 2a 3b 4c 5z", _topicDriver.FormatRetainedMessages());
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class TopicTests
         _topicDriver.StateMachineDriver.WallClockMs = long.MaxValue;
         _topicDriver.Publish("b");
         Assert.Equal(
-            [0, CommandCodec.MaxTimeMs],
+            [0, CommandCodec.MaxUnixTimeMs],
             _topicDriver.ReadPage(1)!.Messages.Select(message => message.PublishedAtMs)
         );
     }
@@ -60,7 +60,7 @@ public sealed class TopicTests
         Assert.Equal(CommandStatus.Ok, driver.Apply(publish).Status);
         Assert.Equal(
             FeatureLevel.Topics,
-            SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).ClusterFeatureLevel.Current
+            SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()).ClusterFeatureLevel.Current
         );
     }
 
@@ -106,12 +106,12 @@ public sealed class TopicTests
         var first = _topicDriver.PublishTo("t", "k", "a", "b");
         _topicDriver.Publish("c");
         Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, _topicDriver.PublishTo("t", "k", "a", "b"));
-        Assert.Equal("1a 2b 3c", _topicDriver.FormatMessages());
+        Assert.Equal("1a 2b 3c", _topicDriver.FormatRetainedMessages());
 
         _topicDriver.StateMachineDriver.ClusterTimeMs = first.IdempotencyKeyExpiresAtMs - 1;
         Assert.True(_topicDriver.PublishTo("t", "k", "a", "b").IsReplayed);
         _topicDriver.StateMachineDriver.ClusterTimeMs = first.IdempotencyKeyExpiresAtMs;
-        Assert.Equal((4, 5), GetOffsetRange(_topicDriver.PublishTo("t", "k", "a", "b")));
+        Assert.Equal((4, 5), AssertOkAndGetOffsetRange(_topicDriver.PublishTo("t", "k", "a", "b")));
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class TopicTests
         );
         Assert.False(_topicDriver.PublishTo("u", "k", "a").IsReplayed);
         Assert.False(_topicDriver.StateMachineDriver.NextIds("t", key: "k").IsReplayed);
-        Assert.Equal("1a", _topicDriver.FormatMessages());
+        Assert.Equal("1a", _topicDriver.FormatRetainedMessages());
     }
 
     [Fact]
@@ -139,7 +139,7 @@ public sealed class TopicTests
             IdempotencyKey: "k"
         );
         var result = _topicDriver.Apply(publish);
-        var state = SnapshotHelpers.Load(_topicDriver.State.ToSnapshotBytes());
+        var state = SnapshotHelpers.LoadStateFromSnapshot(_topicDriver.State.ToSnapshotBytes());
 
         Assert.True(state.TryFindStoredResult(sessionRequestId: null, publish, Principal.System, out var found));
         Assert.Equal(result, found);
@@ -196,9 +196,9 @@ public sealed class TopicTests
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 3));
         _topicDriver.Publish("a", "b");
         _topicDriver.Publish("c", "d");
-        Assert.Equal("2b 3c 4d", _topicDriver.FormatMessages());
+        Assert.Equal("2b 3c 4d", _topicDriver.FormatRetainedMessages());
         _topicDriver.Publish("e", "f", "g", "h", "i");
-        Assert.Equal("7g 8h 9i", _topicDriver.FormatMessages());
+        Assert.Equal("7g 8h 9i", _topicDriver.FormatRetainedMessages());
     }
 
     [Fact]
@@ -208,11 +208,14 @@ public sealed class TopicTests
         var messageBytes = _topicDriver.TopicDescription.SizeBytes;
         _topicDriver.SetRetention(new TopicRetention(MaxBytes: 2 * messageBytes));
         _topicDriver.Publish("b");
-        Assert.Equal("1a 2b", _topicDriver.FormatMessages());
+        Assert.Equal("1a 2b", _topicDriver.FormatRetainedMessages());
         _topicDriver.Publish("c");
-        Assert.Equal("2b 3c", _topicDriver.FormatMessages());
+        Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
         _topicDriver.Publish(new string('d', 100));
-        Assert.Equal((4, 4), (_topicDriver.TopicDescription.FirstOffset, _topicDriver.TopicDescription.LastOffset));
+        Assert.Equal(
+            (4, 4),
+            (_topicDriver.TopicDescription.FirstRetainedOffset, _topicDriver.TopicDescription.LastOffset)
+        );
     }
 
     [Fact]
@@ -224,22 +227,22 @@ public sealed class TopicTests
         _topicDriver.Publish("b");
         _topicDriver.StateMachineDriver.ClusterTimeMs += 499;
         _topicDriver.StateMachineDriver.NextIds();
-        Assert.Equal("1a 2b", _topicDriver.FormatMessages());
+        Assert.Equal("1a 2b", _topicDriver.FormatRetainedMessages());
         _topicDriver.StateMachineDriver.ClusterTimeMs += 1;
         _topicDriver.StateMachineDriver.NextIds();
-        Assert.Equal("2b", _topicDriver.FormatMessages());
+        Assert.Equal("2b", _topicDriver.FormatRetainedMessages());
 
         _topicDriver.StateMachineDriver.ClusterTimeMs += 500;
         _topicDriver.StateMachineDriver.NextIds();
         Assert.Equal(
             (3, 2, 0),
             (
-                _topicDriver.TopicDescription.FirstOffset,
+                _topicDriver.TopicDescription.FirstRetainedOffset,
                 _topicDriver.TopicDescription.LastOffset,
                 _topicDriver.TopicDescription.SizeBytes
             )
         );
-        Assert.Equal((3, 3), GetOffsetRange(_topicDriver.Publish("c")));
+        Assert.Equal((3, 3), AssertOkAndGetOffsetRange(_topicDriver.Publish("c")));
     }
 
     [Fact]
@@ -253,9 +256,9 @@ public sealed class TopicTests
         topics.StateMachineDriver.ClusterTimeMs += 5000;
 
         topics.StateMachineDriver.NextIds();
-        Assert.Equal(("2b 3c", ""), (topics.FormatMessages(), topics.FormatMessages("u")));
+        Assert.Equal(("2b 3c", ""), (topics.FormatRetainedMessages(), topics.FormatRetainedMessages("u")));
         topics.StateMachineDriver.NextIds();
-        Assert.Equal("", topics.FormatMessages());
+        Assert.Equal("", topics.FormatRetainedMessages());
     }
 
     [Fact]
@@ -268,12 +271,12 @@ public sealed class TopicTests
             (CommandStatus.ConfigurationMismatch, true),
             GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2))))
         );
-        Assert.Equal("1a 2b 3c", _topicDriver.FormatMessages());
+        Assert.Equal("1a 2b 3c", _topicDriver.FormatRetainedMessages());
         Assert.Equal(
             (CommandStatus.Ok, true),
             GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2), IsUpdate: true)))
         );
-        Assert.Equal("2b 3c", _topicDriver.FormatMessages());
+        Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
         Assert.Equal(
             CommandStatus.NotFound,
             _topicDriver.ApplyExpectingNoChange(new SetTopicCommand("u", default, IsUpdate: true))
@@ -346,14 +349,14 @@ public sealed class TopicTests
             CommandStatus.MessageNotFound,
             _topicDriver.ApplyExpectingNoChange(new SkipMessageCommand("t", 4))
         );
-        Assert.Equal("1a 2b! 3c", _topicDriver.FormatMessages());
+        Assert.Equal("1a 2b! 3c", _topicDriver.FormatRetainedMessages());
 
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 1));
         Assert.Equal(
             CommandStatus.MessageNotFound,
             _topicDriver.ApplyExpectingNoChange(new SkipMessageCommand("t", 2))
         );
-        _topicDriver.State.CreateSnapshot().Verify();
+        _topicDriver.State.CreateSnapshot().VerifyContentHash();
     }
 
     [Fact]
@@ -401,7 +404,7 @@ public sealed class TopicTests
         var cursor = _topicDriver.State.Topics.BindCursorToTopicId("t", new TopicCursor(0, 3));
         if (restores)
         {
-            _topicDriver.State.ResetForRestore([1], nowMs: 1_800_000_000_000);
+            _topicDriver.State.PrepareForRestoredCluster([1], nowMs: 1_800_000_000_000);
         }
         else
         {
@@ -473,7 +476,7 @@ public sealed class TopicTests
             }
 
             driver.Apply(new PublishCommand("t", [new MessageContent("a"u8.ToArray())]));
-            return SnapshotHelpers.Load(driver.State.ToSnapshotBytes()).Topics;
+            return SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()).Topics;
         }
     }
 
@@ -497,7 +500,7 @@ public sealed class TopicTests
         );
         Assert.Equal(CommandStatus.NotFound, _topicDriver.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
 
-        Assert.Equal((1, 3), GetOffsetRange(_topicDriver.PublishTo("t", "k", "x", "y", "z")));
+        Assert.Equal((1, 3), AssertOkAndGetOffsetRange(_topicDriver.PublishTo("t", "k", "x", "y", "z")));
         var page = _topicDriver.State.Topics.ReadPage("t", cursor)!;
         Assert.Equal(
             (TopicPageKind.OffsetOutOfRange, new TopicCursor(_topicDriver.TopicDescription.Id, 1)),
@@ -505,20 +508,20 @@ public sealed class TopicTests
         );
         Assert.NotEqual(cursor.TopicId, _topicDriver.TopicDescription.Id);
         Assert.Empty(_topicDriver.TopicDescription.NextOffsetByConsumer);
-        Assert.Equal("1x 2y 3z", _topicDriver.FormatMessages());
+        Assert.Equal("1x 2y 3z", _topicDriver.FormatRetainedMessages());
     }
 
     [Fact]
     public void Removed_topic_leaves_no_state()
     {
         _topicDriver.SetRetention(new TopicRetention(MaxAgeMs: 1000));
-        var hashBefore = _topicDriver.State.ComputeDataHash();
+        var hashBefore = _topicDriver.State.ComputeHashExcludingApplyProgress();
         for (var round = 0; round < 2; round++)
         {
             _topicDriver.Apply(new SetTopicCommand("u", new TopicRetention(MaxAgeMs: 10)));
             _topicDriver.PublishTo("u", "k", "a", "b");
             _topicDriver.Apply(new RemoveTopicCommand("u"));
-            Assert.Equal(hashBefore, _topicDriver.State.ComputeDataHash());
+            Assert.Equal(hashBefore, _topicDriver.State.ComputeHashExcludingApplyProgress());
             _topicDriver.StateMachineDriver.ClusterTimeMs += 5000;
         }
     }
@@ -528,13 +531,13 @@ public sealed class TopicTests
     {
         foreach (var seed in TestSeed.GetSeeds(10))
         {
-            var workload = new TopicWorkload(seed);
-            var topics = new TopicDriver(RandomWorkload.Limits);
+            var workload = new RandomTopicWorkload(seed);
+            var topics = new TopicDriver(RandomCommandWorkload.SmallStateLimits);
             for (var step = 0; step < 1000; step++)
             {
                 topics.StateMachineDriver.WallClockMs = workload.NextWallClockMs();
                 var (hashBefore, bytes, command) = (
-                    topics.State.ComputeDataHash(),
+                    topics.State.ComputeHashExcludingApplyProgress(),
                     topics.State.Topics.TotalSizeBytes,
                     workload.NextCommand()
                 );
@@ -546,14 +549,14 @@ public sealed class TopicTests
                     && topics.State.Topics.TotalSizeBytes < bytes
                     && topics.State.Topics.List("", 100).Any(description => description.CheckpointOffset > 0);
                 Assert.True(
-                    !isRejected || hasTrimmed || hashBefore == topics.State.ComputeDataHash(),
+                    !isRejected || hasTrimmed || hashBefore == topics.State.ComputeHashExcludingApplyProgress(),
                     $"seed {seed}, step {step}: {command} gave {result.Status}"
                 );
             }
         }
     }
 
-    private static (long, long) GetOffsetRange(CommandResult result)
+    private static (long, long) AssertOkAndGetOffsetRange(CommandResult result)
     {
         Assert.Equal((CommandStatus.Ok, false), (result.Status, result.IsReplayed));
         return (result.FirstIdOrOffset, result.LastIdOrOffset);
@@ -563,7 +566,7 @@ public sealed class TopicTests
 /// <summary>A state at the level of topics, and short words for what is done to the topic <c>t</c>.</summary>
 internal sealed class TopicDriver
 {
-    private ulong _uploadId;
+    private ulong _lastCheckpointUploadId;
 
     public TopicDriver(StateLimits? limits = null)
     {
@@ -577,7 +580,7 @@ internal sealed class TopicDriver
 
     public TopicDescription TopicDescription => State.Topics.Find("t")!;
 
-    public long QuotaBytes
+    public long TopicQuotaBytes
     {
         set => StateMachineDriver.SetTopicQuota(value);
     }
@@ -587,9 +590,9 @@ internal sealed class TopicDriver
     /// <summary>Applies what must change nothing, and gives its status.</summary>
     public CommandStatus ApplyExpectingNoChange(Command command)
     {
-        var hashBefore = State.ComputeDataHash();
+        var hashBefore = State.ComputeHashExcludingApplyProgress();
         var status = Apply(command).Status;
-        Assert.Equal(hashBefore, State.ComputeDataHash());
+        Assert.Equal(hashBefore, State.ComputeHashExcludingApplyProgress());
         return status;
     }
 
@@ -617,29 +620,34 @@ internal sealed class TopicDriver
     /// <summary>Uploads a checkpoint in its parts and seals it.</summary>
     public CommandStatus SaveCheckpoint(long offset, params string[] parts)
     {
-        _uploadId++;
+        _lastCheckpointUploadId++;
         parts = parts is [] ? ["state"] : parts;
         foreach (var (index, part) in parts.Index())
         {
             Assert.Equal(
                 CommandStatus.Ok,
-                Apply(new CheckpointPartCommand("t", _uploadId, index, Encoding.ASCII.GetBytes(part))).Status
+                Apply(
+                    new CheckpointPartCommand("t", _lastCheckpointUploadId, index, Encoding.ASCII.GetBytes(part))
+                ).Status
             );
         }
 
-        return Apply(new SealCheckpointCommand("t", _uploadId, parts.Length, offset)).Status;
+        return Apply(new SealCheckpointCommand("t", _lastCheckpointUploadId, parts.Length, offset)).Status;
     }
 
     public TopicPage? ReadPage(long offset) => State.Topics.ReadPage("t", new TopicCursor(0, offset));
 
     /// <summary>All messages that are kept, each behind its offset.</summary>
-    public string FormatMessages(string topic = "t") =>
+    public string FormatRetainedMessages(string topic = "t") =>
         string.Join(
             ' ',
             (
-                State.Topics.ReadPage(topic, new TopicCursor(0, State.Topics.Find(topic)!.FirstOffset))?.Messages ?? []
+                State
+                    .Topics.ReadPage(topic, new TopicCursor(0, State.Topics.Find(topic)!.FirstRetainedOffset))
+                    ?.Messages
+                ?? []
             ).Select(message =>
-                $"{message.Offset}{Encoding.ASCII.GetString(message.Data.Span)}{(message.IsSkipped ? "!" : "")}"
+                $"{message.Offset}{Encoding.ASCII.GetString(message.Data.Span)}{(message.IsSkippedByReplicas ? "!" : "")}"
             )
         );
 }

@@ -5,7 +5,7 @@ public sealed class ValidationRulesTests
     [Theory]
     [InlineData("a")]
     [InlineData("invoices.2026:EU_west-1")]
-    public void Accepts_valid_names(string name) => Assert.Null(SequenceName.Validate(name));
+    public void Accepts_valid_names(string name) => Assert.Null(ResourceNameRules.Validate(name));
 
     [Theory]
     [InlineData(null)]
@@ -18,7 +18,7 @@ public sealed class ValidationRulesTests
     public void Rejects_invalid_names_and_states_the_rule(string? name) =>
         Assert.Equal(
             "A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
-            SequenceName.Validate(name)
+            ResourceNameRules.Validate(name)
         );
 
     [Theory]
@@ -42,8 +42,8 @@ public sealed class ValidationRulesTests
     [Fact]
     public void Names_and_keys_are_limited_to_200_characters()
     {
-        Assert.Null(SequenceName.Validate(new string('a', 200)));
-        Assert.NotNull(SequenceName.Validate(new string('a', 201)));
+        Assert.Null(ResourceNameRules.Validate(new string('a', 200)));
+        Assert.NotNull(ResourceNameRules.Validate(new string('a', 201)));
         Assert.Null(IdempotencyKeyRules.Validate(new string('k', 200)));
         Assert.NotNull(IdempotencyKeyRules.Validate(new string('k', 201)));
     }
@@ -51,12 +51,12 @@ public sealed class ValidationRulesTests
     [Fact]
     public void Numeric_arguments_are_accepted_only_within_their_limits()
     {
-        Assert.All([1L, 100_000], count => Assert.Null(SequenceRules.ValidateCount(count)));
+        Assert.All([1L, 100_000], count => Assert.Null(SequenceRules.ValidateIdCount(count)));
         Assert.All([0L, -1, 100_001, long.MaxValue], count =>
-            Assert.Equal("A count must be 1 to 100000.", SequenceRules.ValidateCount(count))
+            Assert.Equal("A count must be 1 to 100000.", SequenceRules.ValidateIdCount(count))
         );
-        Assert.All([0, long.MaxValue], start => Assert.Null(SequenceRules.ValidateStart(start)));
-        Assert.Equal("A start must be 0 to 9223372036854775807.", SequenceRules.ValidateStart(-1));
+        Assert.All([0, long.MaxValue], start => Assert.Null(SequenceRules.ValidateStartId(start)));
+        Assert.Equal("A start must be 0 to 9223372036854775807.", SequenceRules.ValidateStartId(-1));
         Assert.All([1L, 1_000_000_000], step => Assert.Null(SequenceRules.ValidateStep(step)));
         Assert.All([0L, 1_000_000_001], step =>
             Assert.Equal("A step must be 1 to 1000000000.", SequenceRules.ValidateStep(step))

@@ -7,7 +7,7 @@ namespace Ordo.Storage.Tests;
 /// </summary>
 internal static class SeededTestRunner
 {
-    public static void Run(int fixedCount, int variableCount, Action<SeededRandom> test)
+    public static void RunForEachSeed(int fixedCount, int variableCount, Action<SeededRandom> test)
     {
         foreach (var seed in TestSeed.GetSeeds(fixedCount, variableCount))
         {

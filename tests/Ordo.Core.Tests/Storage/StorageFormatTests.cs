@@ -12,10 +12,10 @@ public sealed class StorageFormatTests
     public void Segment_and_record_layout_matches_the_documented_format()
     {
         var disk = new MemoryDisk();
-        using (var log = TestLog.Open(disk))
+        using (var log = WalTestHelpers.OpenLog(disk))
         {
-            TestLog.Append(log, "first"u8);
-            TestLog.Append(log, "second one"u8);
+            WalTestHelpers.WriteAndFlushRecord(log, "first"u8);
+            WalTestHelpers.WriteAndFlushRecord(log, "second one"u8);
         }
 
         var file = disk.ReadAllBytes("wal-0000000000000001.log");
@@ -26,8 +26,8 @@ public sealed class StorageFormatTests
         Assert.Equal("0100000000000000" + "0100000000000000" + "0010000000000000", ToHex(file, 40, 24));
 
         var seed = Crc32C.Compute(1UL, Crc32C.Compute(file.AsSpan(16, 20)));
-        AssertRecord(file, 64, seed, number: 1, "first"u8);
-        AssertRecord(file, 104, seed, number: 2, "second one"u8);
+        AssertWalRecordLayout(file, 64, seed, number: 1, "first"u8);
+        AssertWalRecordLayout(file, 104, seed, number: 2, "second one"u8);
         Assert.All(file[152..], value => Assert.Equal(0, value));
     }
 
@@ -35,8 +35,8 @@ public sealed class StorageFormatTests
     public void Snapshot_layout_matches_the_documented_format()
     {
         var disk = new MemoryDisk();
-        var state = TestLog.CreatePayload(1, (256 * 1024) + 3);
-        SnapshotStore.Open(disk, TestLog.Identity).Save(0x1234, 5, writer => writer.Write(state));
+        var state = WalTestHelpers.CreatePayload(1, (256 * 1024) + 3);
+        SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).Save(0x1234, 5, writer => writer.Write(state));
         var file = disk.ReadAllBytes("snapshot-0000000000001234-0000000000000005.snap");
         Assert.Equal("4F52444F534E4150" + "02000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
@@ -71,7 +71,13 @@ public sealed class StorageFormatTests
         Assert.Equal("010203", ToHex(file, 24, file.Length - 24));
     }
 
-    private static void AssertRecord(byte[] file, int offset, uint seed, byte number, ReadOnlySpan<byte> payload)
+    private static void AssertWalRecordLayout(
+        byte[] file,
+        int offset,
+        uint seed,
+        byte number,
+        ReadOnlySpan<byte> payload
+    )
     {
         var paddedLength = (payload.Length + 7) / 8 * 8;
         Assert.Equal("4F524543", ToHex(file, offset, 4));

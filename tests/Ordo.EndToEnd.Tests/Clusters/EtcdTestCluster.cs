@@ -10,31 +10,31 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     private const int PortsPerServer = 2;
 
     private readonly TemporaryFolder _folder = new();
-    private readonly TestProcess?[] _processes;
+    private readonly TestChildProcess?[] _serverProcesses;
     private readonly int _basePort;
     private readonly bool _usesTls;
     private string _dataDirectoryPrefix = "data";
-    private string _etcdctlUser = "";
+    private string _etcdctlUserAndPassword = "";
 
     private EtcdTestCluster(int serverCount, bool isSecure)
     {
         _usesTls = isSecure;
         if (isSecure)
         {
-            SelfSignedCertificate.WriteTo(_folder.Path);
+            SelfSignedCertificate.GeneratePemFiles(_folder.Path);
         }
 
-        _processes = new TestProcess?[serverCount];
-        _basePort = FreePorts.AllocateRange(PortsPerServer * serverCount);
+        _serverProcesses = new TestChildProcess?[serverCount];
+        _basePort = TestPortAllocator.AllocateTcpRange(PortsPerServer * serverCount);
     }
 
     /// <summary>Where clients reach them.</summary>
-    public string ClientAddresses =>
+    public string CommaSeparatedClientEndpoints =>
         string.Join(
             ',',
             Enumerable
-                .Range(0, _processes.Length)
-                .Select(server => _usesTls ? GetClientUrl(server) : GetClientAddress(server))
+                .Range(0, _serverProcesses.Length)
+                .Select(server => _usesTls ? GetListenClientUrl(server) : GetListenClientAddress(server))
         );
 
     /// <summary>The certificate that the servers show, and want to see; its key is beside it.</summary>
@@ -59,27 +59,27 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
 
     /// <summary>Has the members of a cluster that is not started yet use it.</summary>
     /// <param name="settings">More of the section <c>etcd</c>.</param>
-    public void ConfigureAsBackend(OrdoServeCluster cluster, params (string Key, JsonNode Value)[] settings)
+    public void ConfigureAsOrdoBackend(OrdoServeCluster cluster, params (string Key, JsonNode Value)[] settings)
     {
-        var path = Path.Combine(cluster.Folder, "ordo.json");
+        var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
         var file = JsonNode.Parse(File.ReadAllText(path))!;
         file["backend"] = "etcd";
         file["etcd"] = new JsonObject(
             settings
                 .Select(setting => KeyValuePair.Create(setting.Key, (JsonNode?)setting.Value))
-                .Append(new("servers", ClientAddresses))
+                .Append(new("servers", CommaSeparatedClientEndpoints))
         );
         File.WriteAllText(path, file.ToJsonString());
     }
 
     /// <summary>Runs <c>etcdctl</c>, again when it has met an election, and gives what it printed.</summary>
-    public async Task<IReadOnlyList<string>> RunEtcdctlAsync(params string[] arguments)
+    public async Task<IReadOnlyList<string>> RunEtcdctlWithRetryAsync(params string[] arguments)
     {
         ProcessResult? result = null;
         await Eventually.TrueAsync(
             () => $"etcdctl {string.Join(' ', arguments)}: {string.Join(' ', result!.ErrorLines)}",
             async () =>
-                (result = await TryRunEtcdctlAsync(arguments)).ExitCode == 0
+                (result = await RunEtcdctlOnceAsync(arguments)).ExitCode == 0
                 || (
                     arguments is ["compact", ..]
                     && result.ErrorLines.Any(line => line.Contains("has been compacted", StringComparison.Ordinal))
@@ -92,38 +92,38 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     /// From now on it wants a user and a password. One may do everything, the other what a cluster needs below its
     /// prefix.
     /// </summary>
-    public async Task EnableAuthAsync(string rootUser, string clusterUser, string prefix)
+    public async Task CreateUsersAndEnableAuthAsync(string rootUser, string clusterUser, string prefix)
     {
-        await RunEtcdctlAsync("user", "add", rootUser);
-        await RunEtcdctlAsync("user", "grant-role", rootUser.Split(':')[0], "root");
-        await RunEtcdctlAsync("role", "add", "cluster");
-        await RunEtcdctlAsync("role", "grant-permission", "cluster", "--prefix=true", "readwrite", prefix);
-        await RunEtcdctlAsync("user", "add", clusterUser);
-        await RunEtcdctlAsync("user", "grant-role", clusterUser.Split(':')[0], "cluster");
-        await RunEtcdctlAsync("auth", "enable");
-        _etcdctlUser = rootUser;
+        await RunEtcdctlWithRetryAsync("user", "add", rootUser);
+        await RunEtcdctlWithRetryAsync("user", "grant-role", rootUser.Split(':')[0], "root");
+        await RunEtcdctlWithRetryAsync("role", "add", "cluster");
+        await RunEtcdctlWithRetryAsync("role", "grant-permission", "cluster", "--prefix=true", "readwrite", prefix);
+        await RunEtcdctlWithRetryAsync("user", "add", clusterUser);
+        await RunEtcdctlWithRetryAsync("user", "grant-role", clusterUser.Split(':')[0], "cluster");
+        await RunEtcdctlWithRetryAsync("auth", "enable");
+        _etcdctlUserAndPassword = rootUser;
     }
 
-    public Task WaitUntilReadyAsync() => RunEtcdctlAsync("get", "x");
+    public Task WaitUntilReadyAsync() => RunEtcdctlWithRetryAsync("get", "x");
 
-    private Task<ProcessResult> TryRunEtcdctlAsync(params string[] arguments)
+    private Task<ProcessResult> RunEtcdctlOnceAsync(params string[] arguments)
     {
         string[] tls = _usesTls
             ? ["--cacert", CertificatePath, "--cert", CertificatePath, "--key", PrivateKeyPath]
             : [];
-        string[] user = _etcdctlUser.Length > 0 ? ["--user", _etcdctlUser] : [];
-        return TestProcess.RunAsync(
+        string[] user = _etcdctlUserAndPassword.Length > 0 ? ["--user", _etcdctlUserAndPassword] : [];
+        return TestChildProcess.RunAsync(
             _folder.Path,
             "etcdctl",
-            ["--endpoints", ClientAddresses, .. tls, .. user, .. arguments],
+            ["--endpoints", CommaSeparatedClientEndpoints, .. tls, .. user, .. arguments],
             environment: new Dictionary<string, string> { ["ETCDCTL_API"] = "3" }
         );
     }
 
     /// <summary>The newest revision.</summary>
-    public async Task<long> GetRevisionAsync() =>
+    public async Task<long> GetLatestRevisionAsync() =>
         JsonDocument
-            .Parse((await RunEtcdctlAsync("get", "x", "-w", "json"))[0])
+            .Parse((await RunEtcdctlWithRetryAsync("get", "x", "-w", "json"))[0])
             .RootElement.GetProperty("header")
             .GetProperty("revision")
             .GetInt64();
@@ -134,12 +134,12 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     public async Task<bool> IsOrdoLogTrimmedAsync()
     {
         var floor = long.Parse(
-            (await RunEtcdctlAsync("get", "--print-value-only", "ordo/floor"))[0],
+            (await RunEtcdctlWithRetryAsync("get", "--print-value-only", "ordo/floor"))[0],
             CultureInfo.InvariantCulture
         );
         var oldest = JsonNode.Parse(
             (
-                await RunEtcdctlAsync(
+                await RunEtcdctlWithRetryAsync(
                     "get",
                     "--prefix",
                     "ordo/log/",
@@ -160,14 +160,14 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
 
     public async Task KillServerAsync(int server)
     {
-        await _processes[server]!.DisposeAsync();
-        _processes[server] = null;
+        await _serverProcesses[server]!.DisposeAsync();
+        _serverProcesses[server] = null;
     }
 
     public void StartServer(int server)
     {
         string GetPeerUrl(int index) => $"http://127.0.0.1:{_basePort + (PortsPerServer * index) + 1}";
-        _processes[server] = TestProcess.Start(
+        _serverProcesses[server] = TestChildProcess.Start(
             _folder.Path,
             "etcd",
             [
@@ -178,9 +178,9 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
                 "--log-level",
                 "error",
                 "--listen-client-urls",
-                GetClientUrl(server),
+                GetListenClientUrl(server),
                 "--advertise-client-urls",
-                GetClientUrl(server),
+                GetListenClientUrl(server),
                 .. (string[])(
                     _usesTls
                         ?
@@ -200,17 +200,20 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
                 "--initial-advertise-peer-urls",
                 GetPeerUrl(server),
                 "--initial-cluster",
-                string.Join(',', Enumerable.Range(0, _processes.Length).Select(peer => $"s{peer}={GetPeerUrl(peer)}")),
+                string.Join(
+                    ',',
+                    Enumerable.Range(0, _serverProcesses.Length).Select(peer => $"s{peer}={GetPeerUrl(peer)}")
+                ),
             ]
         );
     }
 
     /// <summary>Sets the only server back to a snapshot that <c>snapshot save</c> made.</summary>
-    public async Task RestoreSnapshotAsync(string snapshot)
+    public async Task RestartFromSnapshotAsync(string snapshot)
     {
         await KillServerAsync(0);
         _dataDirectoryPrefix = "restored";
-        await RunEtcdctlAsync(
+        await RunEtcdctlWithRetryAsync(
             "snapshot",
             "restore",
             snapshot,
@@ -229,7 +232,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _processes)
+        foreach (var server in _serverProcesses)
         {
             await (server?.DisposeAsync() ?? default);
         }
@@ -237,7 +240,8 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private string GetClientUrl(int server) => $"{(_usesTls ? "https" : "http")}://{GetClientAddress(server)}";
+    private string GetListenClientUrl(int server) =>
+        $"{(_usesTls ? "https" : "http")}://{GetListenClientAddress(server)}";
 
-    private string GetClientAddress(int server) => $"127.0.0.1:{_basePort + (PortsPerServer * server)}";
+    private string GetListenClientAddress(int server) => $"127.0.0.1:{_basePort + (PortsPerServer * server)}";
 }

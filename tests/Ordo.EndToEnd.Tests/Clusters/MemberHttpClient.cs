@@ -8,12 +8,12 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal sealed record MemberHttpResponse(HttpStatusCode StatusCode, string Body)
 {
     /// <summary>The body as JSON.</summary>
-    public JsonElement Json => JsonDocument.Parse(Body).RootElement;
+    public JsonElement BodyJson => JsonDocument.Parse(Body).RootElement;
 
     /// <summary>The first id, of an answer that must be a success.</summary>
     public long FirstIssuedId =>
         StatusCode == HttpStatusCode.OK
-            ? Json.GetProperty("first").GetInt64()
+            ? BodyJson.GetProperty("first").GetInt64()
             : throw new InvalidOperationException($"{(int)StatusCode} {Body}");
 
     /// <summary>
@@ -37,7 +37,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
     public int MemberId { get; } = id;
 
     /// <summary>Its host and API port.</summary>
-    public string Address { get; } = address;
+    public string ApiAddress { get; } = address;
 
     /// <summary>Its API port.</summary>
     public int ApiPort => _http.BaseAddress!.Port;
@@ -100,7 +100,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         await TrySendAsync(HttpMethod.Get, "health/ready") is { StatusCode: HttpStatusCode.OK };
 
     /// <summary>The number of the leader, as soon as one of the members says so of itself.</summary>
-    public static async Task<int> WaitForLeaderAsync(IReadOnlyList<MemberHttpClient> members)
+    public static async Task<int> WaitForLeaderIdAsync(IReadOnlyList<MemberHttpClient> members)
     {
         MemberHttpClient? leader = null;
         await Eventually.TrueAsync("a leader", async () =>
@@ -117,6 +117,6 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
 
     private async Task<bool> IsLeaderAsync() =>
         await TrySendAsync(HttpMethod.Get, "v1/cluster") is { StatusCode: HttpStatusCode.OK } response
-        && response.Json.GetProperty("leader") is { ValueKind: JsonValueKind.Number } leader
+        && response.BodyJson.GetProperty("leader") is { ValueKind: JsonValueKind.Number } leader
         && leader.GetInt32() == MemberId;
 }

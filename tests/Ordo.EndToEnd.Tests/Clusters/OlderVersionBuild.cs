@@ -12,12 +12,12 @@ internal static class OlderVersionBuild
     private const string GitCommitBeforeTopics = "a55413a";
 
     /// <summary>The program; skips the test where the repository lacks the commit.</summary>
-    public static async Task<string> GetExecutableWithoutTopicsAsync()
+    public static async Task<string> GetOrBuildPreTopicsExecutableAsync()
     {
         var folder = Path.Combine(Repository.Root, "artifacts", "earlier", GitCommitBeforeTopics);
         if (!Directory.Exists(folder))
         {
-            await BuildAsync(folder);
+            await BuildOldCommitAsync(folder);
         }
 
         return Path.Combine(folder, "ordo");
@@ -26,7 +26,7 @@ internal static class OlderVersionBuild
     /// <summary>
     /// The folder gets its name once all is in it: a build that was broken off is not taken for a whole one.
     /// </summary>
-    private static async Task BuildAsync(string folder)
+    private static async Task BuildOldCommitAsync(string folder)
     {
         using var source = new TemporaryFolder();
         var archive = source["source.tar"];
@@ -68,7 +68,7 @@ internal static class OlderVersionBuild
         params IReadOnlyList<string> arguments
     )
     {
-        await using var process = TestProcess.Start(folder, program, arguments);
+        await using var process = TestChildProcess.Start(folder, program, arguments);
         process.CloseInput();
         // A build may take longer than Eventually.DefaultTimeout.
         var exitCode = await process.ExitCodeTask.WaitAsync(TestContext.Current.CancellationToken);

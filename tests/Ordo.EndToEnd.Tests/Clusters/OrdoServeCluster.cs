@@ -9,7 +9,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal sealed class OrdoServeCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly Dictionary<int, TestProcess> _processes = [];
+    private readonly Dictionary<int, TestChildProcess> _processesByMemberId = [];
     private readonly Dictionary<int, string> _executablePathsByMember = [];
     private readonly List<TmpfsDisk> _tmpfsDisks = [];
 
@@ -47,7 +47,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     public IReadOnlyList<MemberHttpClient> MemberClients { get; }
 
     /// <summary>The folder that holds <c>ordo.json</c> and the data.</summary>
-    public string Folder => _folder.Path;
+    public string WorkingDirectory => _folder.Path;
 
     private string ConfigPath => Path.Combine(_folder.Path, "ordo.json");
 
@@ -62,7 +62,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         Action<OrdoServeCluster>? prepare = null,
         int? membersToStart = null
     ) =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
             var cluster = new OrdoServeCluster(members, storage);
             try
@@ -79,9 +79,9 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             catch
             {
                 await cluster.DisposeAsync();
-                foreach (var process in cluster._processes.Values)
+                foreach (var process in cluster._processesByMemberId.Values)
                 {
-                    process.ThrowIfPortInUse();
+                    process.ThrowIfReportedPortInUse();
                 }
 
                 throw;
@@ -91,7 +91,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     /// <summary>
     /// Whether a log line is a warning, other than the one about a peer that is slow to start on a busy machine.
     /// </summary>
-    public static bool IsWarningLogLine(string line) =>
+    public static bool IsUnexpectedWarningLogLine(string line) =>
         line.Contains(" warn: ", StringComparison.Ordinal)
         && !line.Contains(" is out of reach for ", StringComparison.Ordinal);
 
@@ -118,23 +118,23 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     }
 
     /// <summary>The process of a member.</summary>
-    public TestProcess GetProcess(int member) => _processes[member];
+    public TestChildProcess GetMemberProcess(int member) => _processesByMemberId[member];
 
     /// <summary>What a member's process printed so far on standard error.</summary>
-    public IReadOnlyList<string> GetErrorLines(int member) => _processes[member].ErrorLines;
+    public IReadOnlyList<string> GetMemberStderrLines(int member) => _processesByMemberId[member].ErrorLines;
 
     /// <summary>Has a member run another <c>ordo</c> from its next start on.</summary>
     public void SetMemberExecutable(string executable, int member) => _executablePathsByMember[member] = executable;
 
     /// <summary>Starts a member that does not run.</summary>
-    public TestProcess StartMember(int id, bool bootstrap = true) =>
-        _processes[id] = TestProcess.Start(
+    public TestChildProcess StartMember(int id, bool bootstrap = true) =>
+        _processesByMemberId[id] = TestChildProcess.Start(
             _folder.Path,
-            _executablePathsByMember.GetValueOrDefault(id, Repository.OrdoExecutable),
+            _executablePathsByMember.GetValueOrDefault(id, Repository.OrdoExecutablePath),
             [
                 "serve",
                 "--config",
-                bootstrap ? ConfigPath : Path.Combine(Folder, "ordo-all.json"),
+                bootstrap ? ConfigPath : Path.Combine(WorkingDirectory, "ordo-all.json"),
                 "--member",
                 $"{id}",
                 .. bootstrap ? ["--bootstrap"] : Array.Empty<string>(),
@@ -142,14 +142,14 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         );
 
     /// <summary>Kills a member's process, as a crash does.</summary>
-    public Task KillMemberAsync(int member) => _processes[member].DisposeAsync().AsTask();
+    public Task KillMemberAsync(int member) => _processesByMemberId[member].DisposeAsync().AsTask();
 
     /// <summary>Waits until all members, or some of them, are ready.</summary>
     public async Task WaitUntilReadyAsync(params IReadOnlyList<int> members)
     {
         foreach (var member in MemberClients.Where(member => members.Count == 0 || members.Contains(member.MemberId)))
         {
-            var process = _processes[member.MemberId];
+            var process = _processesByMemberId[member.MemberId];
             await Eventually.TrueAsync($"member {member.MemberId} is ready", async () =>
                 process.ExitCodeTask.IsCompleted || await member.IsReadyAsync()
             );
@@ -163,9 +163,9 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     /// <summary>Waits until the leader says that a member votes.</summary>
     public Task WaitUntilVoterAsync(int id) => Eventually.TrueAsync($"member {id} votes", async () =>
         {
-            var leader = GetMemberClient(await WaitForLeaderAsync());
+            var leader = GetMemberClient(await WaitForLeaderIdAsync());
             var members = (await leader.SendAsync(HttpMethod.Get, "v1/cluster"))
-                .Json.GetProperty("members")
+                .BodyJson.GetProperty("members")
                 .EnumerateArray();
             return members.Any(member =>
                 member.GetProperty("id").GetInt32() == id && member.GetProperty("voter").GetBoolean()
@@ -173,12 +173,12 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         });
 
     /// <summary>The number of the leader, as soon as one says so of itself.</summary>
-    public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(MemberClients);
+    public Task<int> WaitForLeaderIdAsync() => MemberHttpClient.WaitForLeaderIdAsync(MemberClients);
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var process in _processes.Values)
+        foreach (var process in _processesByMemberId.Values)
         {
             await process.DisposeAsync();
         }

@@ -6,7 +6,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal sealed class OrdoUpCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
-    private readonly string[] _ordoUpArguments;
+    private readonly string[] _extraOrdoUpArguments;
     private readonly int _basePort;
     private readonly int _memberCount;
 
@@ -14,7 +14,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     {
         _memberCount = members;
         _basePort = MemberPorts.AllocateBasePort(members);
-        _ordoUpArguments = options;
+        _extraOrdoUpArguments = options;
         MemberClients =
         [
             .. Enumerable
@@ -28,21 +28,21 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     public IReadOnlyList<MemberHttpClient> MemberClients { get; }
 
     /// <summary>The process of <c>ordo up</c> itself.</summary>
-    public TestProcess OrdoUpProcess { get; private set; }
+    public TestChildProcess OrdoUpProcess { get; private set; }
 
     /// <summary>The folder in which <c>ordo-data</c> is.</summary>
-    public string Folder => _folder.Path;
+    public string WorkingDirectory => _folder.Path;
 
     /// <summary>What tells the client verbs where this cluster is.</summary>
     public IReadOnlyDictionary<string, string> ClientEnvironmentVariables =>
         new Dictionary<string, string>
         {
-            ["ORDO_SERVER"] = string.Join(',', MemberClients.Select(member => member.Address)),
+            ["ORDO_SERVER"] = string.Join(',', MemberClients.Select(member => member.ApiAddress)),
         };
 
     /// <summary>Starts a new cluster and waits until all its members are ready.</summary>
     public static Task<OrdoUpCluster> StartAsync(int members = 3, params string[] options) =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
             var cluster = new OrdoUpCluster(members, options);
             try
@@ -52,8 +52,8 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
             }
             catch
             {
-                await cluster.StopAndDeleteAsync(waitForPorts: !cluster.OrdoUpProcess.ExitCodeTask.IsCompleted);
-                cluster.OrdoUpProcess.ThrowIfPortInUse();
+                await cluster.KillAndDeleteDataAsync(waitForPorts: !cluster.OrdoUpProcess.ExitCodeTask.IsCompleted);
+                cluster.OrdoUpProcess.ThrowIfReportedPortInUse();
                 throw;
             }
         });
@@ -89,10 +89,16 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
 
     /// <summary>Runs a client verb with some input.</summary>
     public Task<ProcessResult> RunOrdoWithInputAsync(string input, params IReadOnlyList<string> arguments) =>
-        TestProcess.RunAsync(Folder, Repository.OrdoExecutable, arguments, ClientEnvironmentVariables, input);
+        TestChildProcess.RunAsync(
+            WorkingDirectory,
+            Repository.OrdoExecutablePath,
+            arguments,
+            ClientEnvironmentVariables,
+            input
+        );
 
     /// <summary>The number of the leader, as soon as one says so of itself.</summary>
-    public Task<int> WaitForLeaderAsync() => MemberHttpClient.WaitForLeaderAsync(MemberClients);
+    public Task<int> WaitForLeaderIdAsync() => MemberHttpClient.WaitForLeaderIdAsync(MemberClients);
 
     /// <summary>The process of a member, as <c>up</c> last told.</summary>
     public int GetMemberProcessId(int member)
@@ -146,12 +152,12 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
     }
 
     /// <inheritdoc/>
-    public ValueTask DisposeAsync() => StopAndDeleteAsync(waitForPorts: true);
+    public ValueTask DisposeAsync() => KillAndDeleteDataAsync(waitForPorts: true);
 
     /// <param name="waitForPorts">
     /// False if <c>up</c> failed to start, because another program may hold one of the ports.
     /// </param>
-    private async ValueTask StopAndDeleteAsync(bool waitForPorts)
+    private async ValueTask KillAndDeleteDataAsync(bool waitForPorts)
     {
         // The members end when `up` ends, and they hold their ports and files until then.
         await OrdoUpProcess.DisposeAsync();
@@ -168,10 +174,10 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private TestProcess StartOrdoUpProcess() =>
-        TestProcess.StartOrdo(
+    private TestChildProcess StartOrdoUpProcess() =>
+        TestChildProcess.StartOrdo(
             _folder.Path,
-            ["up", "--json", "--members", $"{_memberCount}", "--base-port", $"{_basePort}", .. _ordoUpArguments]
+            ["up", "--json", "--members", $"{_memberCount}", "--base-port", $"{_basePort}", .. _extraOrdoUpArguments]
         );
 
     private IEnumerable<JsonElement> ReadJsonOutputEvents() =>

@@ -8,7 +8,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal static class SelfSignedCertificate
 {
     /// <summary>Writes <c>certificate.pem</c> and <c>key.pem</c>.</summary>
-    public static void WriteTo(string folder)
+    public static void GeneratePemFiles(string folder)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256);

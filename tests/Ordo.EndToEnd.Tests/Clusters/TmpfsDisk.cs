@@ -5,9 +5,9 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 /// <summary>A file system of its own for a directory, so small that it gets full.</summary>
 internal sealed class TmpfsDisk : IDisposable
 {
-    private readonly string _path;
+    private readonly string _mountPath;
 
-    private TmpfsDisk(string path) => _path = path;
+    private TmpfsDisk(string path) => _mountPath = path;
 
     /// <summary>Mounts one at a directory that does not exist yet. Skips the test where that is not allowed.</summary>
     public static TmpfsDisk MountAt(string path, int mebibytes)
@@ -22,10 +22,10 @@ internal sealed class TmpfsDisk : IDisposable
 
     /// <summary>Gives it another size.</summary>
     public void Resize(int mebibytes) =>
-        Assert.Equal(0, RunProgram("mount", "-o", $"remount,size={mebibytes}m", _path));
+        Assert.Equal(0, RunProgram("mount", "-o", $"remount,size={mebibytes}m", _mountPath));
 
     /// <inheritdoc/>
-    public void Dispose() => RunProgram("umount", "--lazy", _path);
+    public void Dispose() => RunProgram("umount", "--lazy", _mountPath);
 
     private static int RunProgram(string program, params string[] arguments)
     {

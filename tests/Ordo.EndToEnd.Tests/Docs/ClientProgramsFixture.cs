@@ -9,7 +9,7 @@ public sealed class ClientProgramsFixture : IDisposable
     private static readonly Dictionary<string, string> PrerequisiteCommandsByLanguage = new()
     {
         ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
-        ["Node"] = $"command -v node && test -d {GrpcJs.ModulesDirectory}/@grpc/grpc-js",
+        ["Node"] = $"command -v node && test -d {GrpcJs.NodeModulesDirectory}/@grpc/grpc-js",
         ["Java"] =
             "command -v javac && command -v protoc && command -v grpc_java_plugin && test -f /usr/share/java/grpc-netty.jar",
         ["Go"] =
@@ -19,14 +19,14 @@ public sealed class ClientProgramsFixture : IDisposable
     /// <summary>What the distribution installs comes before what somebody put in front of it.</summary>
     private static readonly string ExecutableSearchPath = $"/usr/bin:{Environment.GetEnvironmentVariable("PATH")}";
 
-    private readonly Dictionary<string, TemporaryFolder> _buildFolders = [];
+    private readonly Dictionary<string, TemporaryFolder> _buildFoldersByLanguage = [];
 
     /// <summary>
     /// Makes a language's program unless that was done before. False where its tools are not installed.
     /// </summary>
     internal async Task<bool> TryBuildProgramAsync(ClientsDocPage.LanguageSection section)
     {
-        if (_buildFolders.ContainsKey(section.Language))
+        if (_buildFoldersByLanguage.ContainsKey(section.Language))
         {
             return true;
         }
@@ -34,16 +34,16 @@ public sealed class ClientProgramsFixture : IDisposable
         var folder = new TemporaryFolder();
         if (
             PrerequisiteCommandsByLanguage.TryGetValue(section.Language.Split(' ')[^1], out var check)
-            && (await RunCommandAsync(folder.Path, check)).ExitCode != 0
+            && (await RunShellCommandAsync(folder.Path, check)).ExitCode != 0
         )
         {
             folder.Dispose();
             return false;
         }
 
-        _buildFolders[section.Language] = folder;
+        _buildFoldersByLanguage[section.Language] = folder;
         File.CreateSymbolicLink(Path.Combine(folder.Path, "proto"), Path.Combine(Repository.Root, "proto"));
-        foreach (var file in section.SourceFiles)
+        foreach (var file in section.SourceFilePaths)
         {
             File.Copy(Path.Combine(Repository.Root, "docs", file), Path.Combine(folder.Path, Path.GetFileName(file)));
         }
@@ -53,11 +53,11 @@ public sealed class ClientProgramsFixture : IDisposable
             if (command == "npm install")
             {
                 // eng/install-test-deps has installed the packages from a lock file, so the test needs no network.
-                Directory.CreateSymbolicLink(Path.Combine(folder.Path, "node_modules"), GrpcJs.ModulesDirectory);
+                Directory.CreateSymbolicLink(Path.Combine(folder.Path, "node_modules"), GrpcJs.NodeModulesDirectory);
             }
             else
             {
-                (await RunCommandAsync(folder.Path, command)).AssertSuccess();
+                (await RunShellCommandAsync(folder.Path, command)).AssertSuccess();
             }
         }
 
@@ -67,10 +67,10 @@ public sealed class ClientProgramsFixture : IDisposable
     /// <summary>
     /// Starts a language's program, which was made, with the page's last command and perhaps an argument behind it.
     /// </summary>
-    internal TestProcess StartProgram(ClientsDocPage.LanguageSection section, string servers, string argument = "")
+    internal TestChildProcess StartProgram(ClientsDocPage.LanguageSection section, string servers, string argument = "")
     {
         var command = section.ShellCommands[^1];
-        var folder = _buildFolders[section.Language].Path;
+        var folder = _buildFoldersByLanguage[section.Language].Path;
         if (command.StartsWith("dotnet run", StringComparison.Ordinal))
         {
             // It was built with these tests, in their configuration.
@@ -88,21 +88,21 @@ public sealed class ClientProgramsFixture : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
-        foreach (var folder in _buildFolders.Values)
+        foreach (var folder in _buildFoldersByLanguage.Values)
         {
             folder.Dispose();
         }
     }
 
-    private static TestProcess StartProgram(string folder, string command, string servers) =>
-        TestProcess.Start(
+    private static TestChildProcess StartProgram(string folder, string command, string servers) =>
+        TestChildProcess.Start(
             folder,
             "/bin/bash",
             ["-c", command],
             new Dictionary<string, string> { ["PATH"] = ExecutableSearchPath, ["ORDO_SERVER"] = servers }
         );
 
-    private static async Task<ProcessResult> RunCommandAsync(string folder, string command)
+    private static async Task<ProcessResult> RunShellCommandAsync(string folder, string command)
     {
         await using var process = StartProgram(folder, command, servers: "");
         return await process.WaitForResultAsync();

@@ -8,7 +8,7 @@ namespace Ordo.EndToEnd.Tests.Docs;
 internal static partial class ClientsDocPage
 {
     /// <summary>The page.</summary>
-    public static string Path { get; } = System.IO.Path.Combine(Repository.Root, "docs", "CLIENTS.md");
+    public static string MarkdownFilePath { get; } = System.IO.Path.Combine(Repository.Root, "docs", "CLIENTS.md");
 
     /// <summary>The languages that have a program for ids.</summary>
     public static IReadOnlyList<LanguageSection> SequenceExampleSections { get; } =
@@ -21,7 +21,7 @@ internal static partial class ClientsDocPage
     /// <summary>The page as it stands, and as it is with each file in its place.</summary>
     public static (string Actual, string Expected) ReadActualAndExpectedText()
     {
-        var actual = File.ReadAllText(Path);
+        var actual = File.ReadAllText(MarkdownFilePath);
         return (
             actual,
             EmbeddedFileRegex()
@@ -82,13 +82,13 @@ internal static partial class ClientsDocPage
 
     /// <summary>One language.</summary>
     /// <param name="Language">Its name, which is the title of the section.</param>
-    /// <param name="SourceFiles">The files shown, named from docs.</param>
+    /// <param name="SourceFilePaths">The files shown, named from docs.</param>
     /// <param name="DebianPackages">The packages of Debian it needs.</param>
     /// <param name="ShellCommands">What a reader types; the last one runs the program.</param>
     /// <param name="ExpectedOutput">What that prints, with a new cluster.</param>
     internal sealed record LanguageSection(
         string Language,
-        IReadOnlyList<string> SourceFiles,
+        IReadOnlyList<string> SourceFilePaths,
         IReadOnlyList<string> DebianPackages,
         IReadOnlyList<string> ShellCommands,
         IReadOnlyList<string> ExpectedOutput

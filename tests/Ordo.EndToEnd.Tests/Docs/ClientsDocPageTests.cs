@@ -29,7 +29,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         var (actual, expected) = ClientsDocPage.ReadActualAndExpectedText();
         if (Environment.GetEnvironmentVariable("ORDO_REWRITE") == "1")
         {
-            File.WriteAllText(ClientsDocPage.Path, expected);
+            File.WriteAllText(ClientsDocPage.MarkdownFilePath, expected);
         }
         else
         {
@@ -44,7 +44,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
             files.Order(StringComparer.Ordinal),
             ClientsDocPage
                 .SequenceExampleSections.Concat(ClientsDocPage.TopicExampleSections)
-                .SelectMany(section => section.SourceFiles)
+                .SelectMany(section => section.SourceFilePaths)
                 .Order(StringComparer.Ordinal)
         );
     }
@@ -110,15 +110,15 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     )
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
-        var leader = await cluster.WaitForLeaderAsync();
+        var leader = await cluster.WaitForLeaderIdAsync();
         var leaderFirst = cluster.MemberClients.OrderBy(member => member.MemberId == leader ? 0 : 1).ToList();
         await using var program = programs.StartProgram(
             section,
-            string.Join(',', leaderFirst.Select(member => member.Address)),
+            string.Join(',', leaderFirst.Select(member => member.ApiAddress)),
             $"{idCount}"
         );
         await Eventually.TrueAsync($"{idsBeforeKill} ids", async () =>
-            program.ExitCodeTask.IsCompleted || await GetLastIdAsync(leaderFirst[1], "local") >= idsBeforeKill
+            program.ExitCodeTask.IsCompleted || await GetLastIssuedIdAsync(leaderFirst[1], "local") >= idsBeforeKill
         );
         if (program.ExitCodeTask.IsCompleted)
         {
@@ -133,7 +133,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
             lines[3],
             StringComparison.Ordinal
         );
-        Assert.Equal(idCount + 12, await GetLastIdAsync(leaderFirst[1], "linearizable"));
+        Assert.Equal(idCount + 12, await GetLastIssuedIdAsync(leaderFirst[1], "linearizable"));
         return true;
     }
 
@@ -144,7 +144,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
             cluster.SetConfigSection("requests", new JsonObject { ["deadlineMs"] = 1000 })
         );
-        var leader = await cluster.WaitForLeaderAsync();
+        var leader = await cluster.WaitForLeaderIdAsync();
         var survivor = leader % 3 + 1;
         foreach (var member in cluster.MemberClients.Where(member => member.MemberId != survivor))
         {
@@ -157,7 +157,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
                 StringComparison.Ordinal
             )
         );
-        await AssertAllProgramsFailAsync(cluster.GetMemberClient(survivor).Address, _ => "Unavailable");
+        await AssertAllProgramsFailAsync(cluster.GetMemberClient(survivor).ApiAddress, _ => "Unavailable");
     }
 
     [Fact]
@@ -226,10 +226,10 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         );
     }
 
-    private static async Task<long> GetLastIdAsync(MemberHttpClient member, string readMode)
+    private static async Task<long> GetLastIssuedIdAsync(MemberHttpClient member, string readMode)
     {
         var response = await member.SendAsync(HttpMethod.Get, $"v1/sequences/orders?read={readMode}");
-        return response.Json.TryGetProperty("last", out var last) ? last.GetInt64() : 0;
+        return response.BodyJson.TryGetProperty("last", out var last) ? last.GetInt64() : 0;
     }
 
     private async Task<ClientsDocPage.LanguageSection> BuildProgramAsync(string language)

@@ -64,8 +64,8 @@ public sealed partial class MigrationGuideTests
     {
         Prerequisite.RequirePrograms("redis-server");
         using var folder = new TemporaryFolder();
-        var port = $"{FreePorts.AllocateTcp()}";
-        await using var server = TestProcess.Start(
+        var port = $"{TestPortAllocator.AllocateTcp()}";
+        await using var server = TestChildProcess.Start(
             folder.Path,
             "/usr/bin/redis-server",
             ["--port", port, "--bind", "127.0.0.1", "--save", ""]
@@ -73,7 +73,7 @@ public sealed partial class MigrationGuideTests
         await Eventually.TrueAsync("Redis answers", async () => await RunRedisCliAsync("PING") == "PONG");
         await RunRedisCliAsync("SET invoices 41");
 
-        var (documentedCommand, expectedOutput) = ReadExample("redis", "redis> ");
+        var (documentedCommand, expectedOutput) = ReadDocumentedCommandAndOutput("redis", "redis> ");
         Assert.Equal(expectedOutput, await RunRedisCliAsync(documentedCommand));
         Assert.Contains("not an integer", await RunRedisCliAsync("INCR invoices"), StringComparison.Ordinal);
 
@@ -81,7 +81,7 @@ public sealed partial class MigrationGuideTests
             string.Join(
                 '\n',
                 (
-                    await TestProcess.RunAsync(
+                    await TestChildProcess.RunAsync(
                         folder.Path,
                         "/usr/bin/redis-cli",
                         ["-p", port, "--no-raw", .. command.Split(' ')]
@@ -108,12 +108,12 @@ public sealed partial class MigrationGuideTests
             "--listen-peer-urls",
             peerUrl,
         ];
-        await using var server = TestProcess.Start(folder.Path, "/usr/bin/etcd", arguments);
+        await using var server = TestChildProcess.Start(folder.Path, "/usr/bin/etcd", arguments);
         await Eventually.TrueAsync("etcd answers", async () =>
             await RunEtcdctlAsync("put counters/invoices 41") == "OK"
         );
 
-        var (documentedCommand, expectedOutput) = ReadExample("etcd", "$ etcdctl ");
+        var (documentedCommand, expectedOutput) = ReadDocumentedCommandAndOutput("etcd", "$ etcdctl ");
         var compareAndSwap = "mod(\"counters/invoices\") = \"2\"\n\nput counters/invoices 42\n\n\n"; // Under way: it has read 41 before.
         Assert.Equal(expectedOutput, await RunEtcdctlAsync(documentedCommand));
         Assert.StartsWith("FAILURE", await RunEtcdctlAsync("txn", compareAndSwap), StringComparison.Ordinal);
@@ -129,7 +129,13 @@ public sealed partial class MigrationGuideTests
             return string.Join(
                 '\n',
                 (
-                    await TestProcess.RunAsync(folder.Path, "/usr/bin/etcdctl", command.Split(' '), environment, input)
+                    await TestChildProcess.RunAsync(
+                        folder.Path,
+                        "/usr/bin/etcdctl",
+                        command.Split(' '),
+                        environment,
+                        input
+                    )
                 ).OutputLines
             );
         }
@@ -171,7 +177,7 @@ public sealed partial class MigrationGuideTests
     private static List<IReadOnlyList<string>> ReadSqlBlocks(string page) =>
         [
             .. SqlBlockRegex()
-                .Matches(ReadPage(page))
+                .Matches(ReadMigrationGuide(page))
                 .Select(block =>
                     (IReadOnlyList<string>)
                         [
@@ -185,14 +191,16 @@ public sealed partial class MigrationGuideTests
         ];
 
     /// <summary>What a page types behind a prompt of the old system, and what that then shows.</summary>
-    private static (string Command, string ExpectedOutput) ReadExample(string page, string prompt)
+    private static (string Command, string ExpectedOutput) ReadDocumentedCommandAndOutput(string page, string prompt)
     {
-        var block = ReadPage(page).Split("```\n").Single(part => part.StartsWith(prompt, StringComparison.Ordinal));
+        var block = ReadMigrationGuide(page)
+            .Split("```\n")
+            .Single(part => part.StartsWith(prompt, StringComparison.Ordinal));
         var lines = block.TrimEnd('\n').Split('\n');
         return (lines[0][prompt.Length..], string.Join('\n', lines[1..]));
     }
 
-    private static string ReadPage(string page) =>
+    private static string ReadMigrationGuide(string page) =>
         File.ReadAllText(Path.Combine(Repository.Root, "docs", "migration", $"{page}.md")).ReplaceLineEndings("\n");
 
     [GeneratedRegex(

@@ -9,7 +9,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     private const string UserName = "postgres";
 
     private readonly TemporaryFolder _folder = new();
-    private TestProcess? _serverProcess;
+    private TestChildProcess? _serverProcess;
 
     private PostgresServer() { }
 
@@ -30,7 +30,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         var server = new PostgresServer();
         try
         {
-            await server.StartServerAsync();
+            await server.InitializeDatabaseAndStartAsync();
             return server;
         }
         catch
@@ -43,7 +43,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     /// <summary>Runs one statement: its rows, or what it fails with.</summary>
     public async Task<string> QueryAsync(string statement)
     {
-        var result = await TestProcess.RunAsync(
+        var result = await TestChildProcess.RunAsync(
             _folder.Path,
             Path.Combine(BinDirectory!, "psql"),
             ["-h", _folder.Path, "-U", UserName, "-Atqc", statement, "postgres"]
@@ -69,16 +69,16 @@ internal sealed class PostgresServer : IAsyncDisposable
             ? ["setpriv", "--reuid", UserName, "--regid", UserName, "--clear-groups", .. command]
             : command;
 
-    private async Task StartServerAsync()
+    private async Task InitializeDatabaseAndStartAsync()
     {
         if (Environment.IsPrivilegedProcess)
         {
-            (await TestProcess.RunAsync("/", "/bin/chown", [UserName, _folder.Path])).AssertSuccess();
+            (await TestChildProcess.RunAsync("/", "/bin/chown", [UserName, _folder.Path])).AssertSuccess();
         }
 
         var data = Path.Combine(_folder.Path, "data");
         (
-            await TestProcess.RunAsync(
+            await TestChildProcess.RunAsync(
                 "/",
                 "/usr/bin/env",
                 WrapAsPostgresUser(
@@ -93,7 +93,7 @@ internal sealed class PostgresServer : IAsyncDisposable
                 )
             )
         ).AssertSuccess();
-        _serverProcess = TestProcess.Start(
+        _serverProcess = TestChildProcess.Start(
             "/",
             "/usr/bin/env",
             WrapAsPostgresUser(

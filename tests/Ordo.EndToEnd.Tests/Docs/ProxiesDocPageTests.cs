@@ -16,17 +16,21 @@ public sealed class ProxiesDocPageTests
         Prerequisite.RequirePrograms("curl");
         await using var cluster = await OrdoUpCluster.StartAsync();
         await cluster.RunOrdoAndGetOutputAsync("certs", "dev", "--out", "certs", "--host", "localhost");
-        var certificates = Path.Combine(cluster.Folder, "certs");
+        var certificates = Path.Combine(cluster.WorkingDirectory, "certs");
         File.Copy(Path.Combine(certificates, "member.pem"), Path.Combine(certificates, "proxy.pem"));
         File.Copy(Path.Combine(certificates, "member.key"), Path.Combine(certificates, "proxy.pem.key"));
-        var port = FreePorts.AllocateTcp();
-        var configuration = Path.Combine(cluster.Folder, "proxy.conf");
+        var port = TestPortAllocator.AllocateTcp();
+        var configuration = Path.Combine(cluster.WorkingDirectory, "proxy.conf");
         File.WriteAllText(
             configuration,
             SubstituteLocalAddresses(ReadDocumentedConfiguration(proxy), cluster, port, certificates)
         );
-        string[] arguments = proxy == "nginx" ? ["-p", cluster.Folder, "-e", "stderr", "-c"] : ["-db", "-f"];
-        await using var proxyProcess = TestProcess.Start(cluster.Folder, program, [.. arguments, configuration]);
+        string[] arguments = proxy == "nginx" ? ["-p", cluster.WorkingDirectory, "-e", "stderr", "-c"] : ["-db", "-f"];
+        await using var proxyProcess = TestChildProcess.Start(
+            cluster.WorkingDirectory,
+            program,
+            [.. arguments, configuration]
+        );
 
         var url = $"https://localhost:{port}";
         var environment = new Dictionary<string, string>
@@ -71,9 +75,9 @@ public sealed class ProxiesDocPageTests
 
         // A buffering proxy would hold the event back.
         (await RunOrdoAsync("", "topic", "publish", "news", "first")).AssertSuccess();
-        await using var follower = TestProcess.Start(
-            cluster.Folder,
-            Repository.OrdoExecutable,
+        await using var follower = TestChildProcess.Start(
+            cluster.WorkingDirectory,
+            Repository.OrdoExecutablePath,
             ["topic", "read", "news", "--from", "1", "--follow"],
             environment
         );
@@ -87,10 +91,21 @@ public sealed class ProxiesDocPageTests
         }
 
         Task<ProcessResult> RunOrdoAsync(string input, params string[] arguments) =>
-            TestProcess.RunAsync(cluster.Folder, Repository.OrdoExecutable, arguments, environment, input);
+            TestChildProcess.RunAsync(
+                cluster.WorkingDirectory,
+                Repository.OrdoExecutablePath,
+                arguments,
+                environment,
+                input
+            );
 
         Task<ProcessResult> RunCurlAsync(params string[] arguments) =>
-            TestProcess.RunAsync(cluster.Folder, "curl", ["-fsS", "--noproxy", "*", .. arguments], environment);
+            TestChildProcess.RunAsync(
+                cluster.WorkingDirectory,
+                "curl",
+                ["-fsS", "--noproxy", "*", .. arguments],
+                environment
+            );
     }
 
     private static string ReadDocumentedConfiguration(string proxy)
@@ -131,7 +146,7 @@ public sealed class ProxiesDocPageTests
         {
             configuration = configuration.Replace(
                 $"10.0.0.{member.MemberId}:7410",
-                member.Address,
+                member.ApiAddress,
                 StringComparison.Ordinal
             );
         }

@@ -26,13 +26,13 @@ public sealed class ExactlyOnceTests
     public async Task Retries_return_the_same_IDs_after_the_leader_is_killed()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendNewRequestsAsync(cluster.MemberClients);
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
         await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
 
-        var killedMember = await cluster.WaitForLeaderAsync();
+        var killedMember = await cluster.WaitForLeaderIdAsync();
         await cluster.KillMemberAsync(killedMember);
-        await cluster.WaitForLeaderAsync();
+        await cluster.WaitForLeaderIdAsync();
         await requests.AssertRetriesReturnSameIdsAsync(
             cluster.MemberClients.Where(member => member.MemberId != killedMember)
         );
@@ -50,8 +50,8 @@ public sealed class ExactlyOnceTests
     public async Task Retries_return_the_same_IDs_after_all_members_are_killed()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendNewRequestsAsync(cluster.MemberClients);
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
 
         await Task.WhenAll(cluster.MemberClients.Select(member => cluster.KillMemberAsync(member.MemberId)));
         foreach (var member in cluster.MemberClients)
@@ -69,15 +69,15 @@ public sealed class ExactlyOnceTests
     public async Task Retries_return_the_same_IDs_after_compaction_and_snapshot_install()
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
-        await requests.SendNewRequestsAsync(cluster.MemberClients);
-        var lagging = await cluster.WaitForLeaderAsync() % 3 + 1;
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
+        var lagging = await cluster.WaitForLeaderIdAsync() % 3 + 1;
         var others = cluster.MemberClients.Where(member => member.MemberId != lagging).ToList();
         await cluster.KillMemberAsync(lagging);
         var lastIndex = (await ReadLogIndexesAsync(cluster, lagging)).Max();
 
-        await FillLogUntilAsync("the logs are cut", others, () =>
-            others.TrueForAll(member => !File.Exists(GetFirstSegmentPath(cluster, member.MemberId)))
+        await FillLogUntilConditionAsync("the logs are cut", others, () =>
+            others.TrueForAll(member => !File.Exists(GetFirstWalSegmentPath(cluster, member.MemberId)))
         );
         await requests.AssertRetriesReturnSameIdsAsync(others);
 
@@ -104,11 +104,13 @@ public sealed class ExactlyOnceTests
     {
         const int rounds = 50;
         await using var cluster = await OrdoServeCluster.StartAsync(3, SmallLogSettings);
-        var requests = await RequestReplayer.OpenSessionAsync(cluster.GetMemberClient(1), SequenceName);
+        var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
         for (var round = 0; round < rounds; round++)
         {
             var headers =
-                round % 2 == 0 ? RequestReplayer.CreateIdempotencyKeyHeaders() : requests.CreateSessionHeaders();
+                round % 2 == 0
+                    ? RequestReplayer.CreateIdempotencyKeyHeaders()
+                    : requests.CreateNextSessionRequestHeaders();
             var (firstMember, secondMember) = (
                 cluster.MemberClients[round % 3],
                 cluster.MemberClients[(round + 1) % 3]
@@ -129,11 +131,11 @@ public sealed class ExactlyOnceTests
             (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId
         );
 
-    private static string GetFirstSegmentPath(OrdoServeCluster cluster, int member) =>
+    private static string GetFirstWalSegmentPath(OrdoServeCluster cluster, int member) =>
         Path.Combine(cluster.GetDataDirectory(member), "wal-0000000000000001.log");
 
     /// <summary>Has long commands ordered until a condition is true.</summary>
-    private static async Task FillLogUntilAsync(
+    private static async Task FillLogUntilConditionAsync(
         string description,
         List<MemberHttpClient> members,
         Func<bool> condition
@@ -142,7 +144,7 @@ public sealed class ExactlyOnceTests
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var callers = Enumerable
             .Range(0, 64)
-            .Select(number => FillLogAsync(members[number % members.Count], stop.Token))
+            .Select(number => AllocateIdsUntilCanceledAsync(members[number % members.Count], stop.Token))
             .ToList();
         try
         {
@@ -156,7 +158,7 @@ public sealed class ExactlyOnceTests
         await Task.WhenAll(callers);
     }
 
-    private static async Task FillLogAsync(MemberHttpClient member, CancellationToken stop)
+    private static async Task AllocateIdsUntilCanceledAsync(MemberHttpClient member, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -167,9 +169,9 @@ public sealed class ExactlyOnceTests
     /// <summary>The indexes of all entries in a member's log, which may be running.</summary>
     private static async Task<HashSet<long>> ReadLogIndexesAsync(OrdoServeCluster cluster, int member)
     {
-        var log = await TestProcess.RunAsync(
-            cluster.Folder,
-            Repository.OrdoExecutable,
+        var log = await TestChildProcess.RunAsync(
+            cluster.WorkingDirectory,
+            Repository.OrdoExecutablePath,
             ["wal", cluster.GetDataDirectory(member), "--json"]
         );
         return

@@ -12,31 +12,31 @@ internal sealed record RecordedRequest((string Name, string Value)[] Headers, lo
 /// <summary>Sends requests with keys and with session numbers, and sends them all again to every member.</summary>
 internal sealed class RequestReplayer(string sequence, long sessionId)
 {
-    private readonly List<RecordedRequest> _requests = [];
+    private readonly List<RecordedRequest> _recordedRequests = [];
 
     /// <summary>The number of the session's request to be sent next.</summary>
     private int _nextRequestNumber = 1;
 
     /// <summary>How many ids all requests together have got.</summary>
-    public int IssuedIdCount => _requests.Sum(request => request.IdCount);
+    public int IssuedIdCount => _recordedRequests.Sum(request => request.IdCount);
 
     /// <summary>Opens a session through a member.</summary>
-    public static async Task<RequestReplayer> OpenSessionAsync(MemberHttpClient member, string sequence)
+    public static async Task<RequestReplayer> CreateWithNewSessionAsync(MemberHttpClient member, string sequence)
     {
         var response = await member.SendAsync(HttpMethod.Post, "v1/sessions");
         Assert.Equal(HttpStatusCode.Created, response.StatusCode);
-        return new RequestReplayer(sequence, response.Json.GetProperty("session").GetInt64());
+        return new RequestReplayer(sequence, response.BodyJson.GetProperty("session").GetInt64());
     }
 
     /// <summary>Sends new requests of both kinds through each member, for one id and for more.</summary>
-    public async Task SendNewRequestsAsync(IEnumerable<MemberHttpClient> members)
+    public async Task SendAndRecordNewRequestsAsync(IEnumerable<MemberHttpClient> members)
     {
         foreach (var member in members)
         {
             for (var count = 1; count <= 4; count++)
             {
-                await SendNewRequestsAsync(member, count, CreateIdempotencyKeyHeaders());
-                await SendNewRequestsAsync(member, count, CreateSessionHeaders());
+                await SendAndRecordRequestAsync(member, count, CreateIdempotencyKeyHeaders());
+                await SendAndRecordRequestAsync(member, count, CreateNextSessionRequestHeaders());
             }
         }
     }
@@ -45,7 +45,7 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
     public static (string, string)[] CreateIdempotencyKeyHeaders() => [("Idempotency-Key", $"key-{Guid.NewGuid():N}")];
 
     /// <summary>Headers with the session's next number.</summary>
-    public (string, string)[] CreateSessionHeaders() =>
+    public (string, string)[] CreateNextSessionRequestHeaders() =>
         [("Ordo-Session", $"{sessionId}"), ("Ordo-Request", $"{_nextRequestNumber++}"), ("Ordo-Lowest-Awaited", "1")];
 
     /// <summary>Sends every request again to some members; each must give the ids it gave first.</summary>
@@ -53,7 +53,7 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
     {
         foreach (var member in members)
         {
-            foreach (var request in _requests)
+            foreach (var request in _recordedRequests)
             {
                 var response = await SendWithRetriesAsync(member, request.IdCount, request.Headers);
                 Assert.True(
@@ -61,7 +61,10 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
                     $"Member {member.MemberId}, {string.Join(", ", request.Headers)}: {response.Body}"
                 );
                 Assert.Equal(request.FirstIssuedId, response.FirstIssuedId);
-                Assert.Equal(request.FirstIssuedId + request.IdCount - 1, response.Json.GetProperty("last").GetInt64());
+                Assert.Equal(
+                    request.FirstIssuedId + request.IdCount - 1,
+                    response.BodyJson.GetProperty("last").GetInt64()
+                );
             }
         }
     }
@@ -97,7 +100,7 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
     {
         foreach (var member in members)
         {
-            foreach (var request in _requests.Where(request => request.Headers.Length == 1))
+            foreach (var request in _recordedRequests.Where(request => request.Headers.Length == 1))
             {
                 var response = await SendWithRetriesAsync(member, request.IdCount + 1, request.Headers);
                 Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
@@ -105,8 +108,8 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
         }
     }
 
-    private async Task SendNewRequestsAsync(MemberHttpClient member, int count, (string, string)[] headers) =>
-        _requests.Add(
+    private async Task SendAndRecordRequestAsync(MemberHttpClient member, int count, (string, string)[] headers) =>
+        _recordedRequests.Add(
             new RecordedRequest(headers, (await SendWithRetriesAsync(member, count, headers)).FirstIssuedId, count)
         );
 }

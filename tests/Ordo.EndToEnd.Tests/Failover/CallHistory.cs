@@ -3,7 +3,7 @@ using System.Diagnostics;
 namespace Ordo.EndToEnd.Tests.Failover;
 
 /// <summary>What all callers got, and what must hold of it.</summary>
-internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
+internal sealed class CallHistory(IReadOnlyList<IdCallRecord> calls)
 {
     /// <summary>How many ids were given.</summary>
     public int CallCount => calls.Count;
@@ -15,10 +15,10 @@ internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
     public TimeSpan MedianLatency => calls.Select(GetLatency).Order().ElementAt(calls.Count / 2);
 
     /// <summary>How many calls had to ask again.</summary>
-    public int RetriedCallCount => calls.Count(call => call.Retries > 0);
+    public int RetriedCallCount => calls.Count(call => call.RetryCount > 0);
 
     /// <summary>Every id from 1 to the last is there, once.</summary>
-    public void AssertGapFree()
+    public void AssertIdsAreUniqueAndGapFree()
     {
         var expected = 1L;
         foreach (var id in calls.Select(call => call.IssuedId).Order())
@@ -29,7 +29,7 @@ internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
     }
 
     /// <summary>An id is greater than every id that somebody had before its call began.</summary>
-    public void AssertRealTimeOrder()
+    public void AssertIdsFollowRealTimeOrder()
     {
         var byCompletion = calls.OrderBy(call => call.CompletedAt).ToList();
         var maxCompletedId = 0L;
@@ -55,5 +55,5 @@ internal sealed class CallHistory(IReadOnlyList<CallRecord> calls)
             calls.Where(call => call.StartedAt > exitedAt).Min(call => call.CompletedAt)
         );
 
-    private static TimeSpan GetLatency(CallRecord call) => Stopwatch.GetElapsedTime(call.StartedAt, call.CompletedAt);
+    private static TimeSpan GetLatency(IdCallRecord call) => Stopwatch.GetElapsedTime(call.StartedAt, call.CompletedAt);
 }

@@ -32,14 +32,14 @@ public sealed class FailoverTests
         var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
         var elapsed = Stopwatch.GetElapsedTime(startedAt);
 
-        SaveMeasurementLog("failover-http.log", cluster, history, kills);
-        history.AssertGapFree();
-        history.AssertRealTimeOrder();
-        var next = await CrashAndRestartAllAsync(cluster);
+        SaveMemberLogsWithKillTimes("failover-http.log", cluster, history, kills);
+        history.AssertIdsAreUniqueAndGapFree();
+        history.AssertIdsFollowRealTimeOrder();
+        var next = await CrashRestartAllAndGetNextIdAsync(cluster);
         Assert.Equal(history.CallCount + 1, next);
 
         var failoverTimes = kills
-            .Select(kill => history.GetFailoverTime(kill.KilledAt, kill.ExitedAt))
+            .Select(kill => history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp))
             .Order()
             .ToList();
         var (median, worst) = (
@@ -71,15 +71,15 @@ public sealed class FailoverTests
         IOrdoClient[] clients = [first, second, third];
         var callers = Enumerable
             .Range(0, ClientLibraryCallerCount)
-            .Select(number => CreateClientLibraryCaller(clients[number % 3], number))
+            .Select(number => CreateClientLibraryLoadCaller(clients[number % 3], number))
             .ToList();
         var (history, kills) = await RunLoadWhileKillingLeadersAsync(cluster, callers, killCount, idCount);
 
-        history.AssertGapFree();
-        history.AssertRealTimeOrder();
-        SaveMeasurementLog("failover-client.log", cluster, history, kills);
+        history.AssertIdsAreUniqueAndGapFree();
+        history.AssertIdsFollowRealTimeOrder();
+        SaveMemberLogsWithKillTimes("failover-client.log", cluster, history, kills);
         var failoverTimes = kills
-            .Select(kill => history.GetFailoverTime(kill.KilledAt, kill.ExitedAt))
+            .Select(kill => history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp))
             .Order()
             .ToList();
         MeasurementLog.Write(
@@ -106,7 +106,7 @@ public sealed class FailoverTests
     /// A caller without a key: nothing but the library's session keeps its ids from being given twice. Some of its
     /// calls are cancelled, and their ids are known all the same.
     /// </summary>
-    private static LoadCaller CreateClientLibraryCaller(IOrdoClient client, int number)
+    private static LoadCaller CreateClientLibraryLoadCaller(IOrdoClient client, int number)
     {
         var sequence = client.GetSequence(SequenceName);
         return new LoadCaller(async n =>
@@ -173,7 +173,7 @@ public sealed class FailoverTests
     /// <summary>Kills the leader, and returns when it has been started again and has caught up.</summary>
     private static async Task<LeaderKill> KillAndRestartLeaderAsync(OrdoUpCluster cluster)
     {
-        var leader = await cluster.WaitForLeaderAsync();
+        var leader = await cluster.WaitForLeaderIdAsync();
         var process = cluster.GetMemberProcessId(leader);
         var (killedAt, wallClockTime) = (Stopwatch.GetTimestamp(), DateTimeOffset.UtcNow);
         UnixProcess.Kill(process);
@@ -193,7 +193,7 @@ public sealed class FailoverTests
         );
     }
 
-    private static async Task<long> CrashAndRestartAllAsync(OrdoUpCluster cluster)
+    private static async Task<long> CrashRestartAllAndGetNextIdAsync(OrdoUpCluster cluster)
     {
         var processes = cluster.MemberClients.Select(member => cluster.GetMemberProcessId(member.MemberId)).ToList();
         UnixProcess.Suspend(cluster.OrdoUpProcess.ProcessId); // While it is stopped, it neither restarts nor reaps its members.
@@ -207,7 +207,7 @@ public sealed class FailoverTests
     /// <summary>
     /// What the members said of themselves, and the kills among it: for whoever wants to know what made a gap long.
     /// </summary>
-    private static void SaveMeasurementLog(
+    private static void SaveMemberLogsWithKillTimes(
         string name,
         OrdoUpCluster cluster,
         CallHistory history,
@@ -215,8 +215,8 @@ public sealed class FailoverTests
     )
     {
         var killLines = kills.Select(kill =>
-            $"{kill.WallClockTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.KilledMemberId} is killed: "
-            + $"{history.GetFailoverTime(kill.KilledAt, kill.ExitedAt).TotalMilliseconds:0} ms to the next id"
+            $"{kill.KilledAtWallClockTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.KilledMemberId} is killed: "
+            + $"{history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp).TotalMilliseconds:0} ms to the next id"
         );
         var lines = cluster.OrdoUpProcess.ErrorLines.Concat(killLines).Order(StringComparer.Ordinal);
         File.WriteAllLines(Path.Combine(Repository.Root, "artifacts", name), lines);
@@ -224,8 +224,13 @@ public sealed class FailoverTests
 
     /// <summary>One kill of a leader.</summary>
     /// <param name="KilledMemberId">The member.</param>
-    /// <param name="KilledAt">When, in ticks of the stopwatch.</param>
-    /// <param name="ExitedAt">When its process was seen to be gone: calls that began later were not served by it.</param>
-    /// <param name="WallClockTime">When, by the clock that the members' logs show.</param>
-    private sealed record LeaderKill(int KilledMemberId, long KilledAt, long ExitedAt, DateTimeOffset WallClockTime);
+    /// <param name="KilledAtTimestamp">When, in ticks of the stopwatch.</param>
+    /// <param name="ExitedAtTimestamp">When its process was seen to be gone: calls that began later were not served by it.</param>
+    /// <param name="KilledAtWallClockTime">When, by the clock that the members' logs show.</param>
+    private sealed record LeaderKill(
+        int KilledMemberId,
+        long KilledAtTimestamp,
+        long ExitedAtTimestamp,
+        DateTimeOffset KilledAtWallClockTime
+    );
 }

@@ -6,8 +6,8 @@ namespace Ordo.EndToEnd.Tests.Failover;
 /// <param name="IssuedId">The id.</param>
 /// <param name="StartedAt">When the caller asked first, in ticks of the stopwatch.</param>
 /// <param name="CompletedAt">When it had the id.</param>
-/// <param name="Retries">How often it had to ask again.</param>
-internal readonly record struct CallRecord(long IssuedId, long StartedAt, long CompletedAt, int Retries);
+/// <param name="RetryCount">How often it had to ask again.</param>
+internal readonly record struct IdCallRecord(long IssuedId, long StartedAt, long CompletedAt, int RetryCount);
 
 /// <summary>
 /// Asks for one id at a time until it is told to stop; <paramref name="requestNextId"/> gets the number of the call, and gives
@@ -15,7 +15,7 @@ internal readonly record struct CallRecord(long IssuedId, long StartedAt, long C
 /// </summary>
 internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> requestNextId)
 {
-    private readonly List<CallRecord> _completedCalls = [];
+    private readonly List<IdCallRecord> _completedCalls = [];
     private readonly Lock _lock = new();
     private long _lastCompletedCallStartedAt;
 
@@ -35,7 +35,7 @@ internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> r
     public long LastCompletedCallStartedAt => Volatile.Read(ref _lastCompletedCallStartedAt);
 
     /// <summary>All ids so far, in the order it got them.</summary>
-    public IReadOnlyList<CallRecord> CompletedCalls
+    public IReadOnlyList<IdCallRecord> CompletedCalls
     {
         get
         {
@@ -53,7 +53,7 @@ internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> r
         {
             var startedAt = Stopwatch.GetTimestamp();
             var (id, retries) = await requestNextId(n);
-            var call = new CallRecord(id, startedAt, Stopwatch.GetTimestamp(), retries);
+            var call = new IdCallRecord(id, startedAt, Stopwatch.GetTimestamp(), retries);
             lock (_lock)
             {
                 _completedCalls.Add(call);

@@ -17,7 +17,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     private const string InitialUrlFragment = "#seed=7&members=5";
 
     /// <summary>Tours of machines with an injected bug, and the invariant that is violated.</summary>
-    public static TheoryData<string, string> InjectedBugTours
+    public static TheoryData<string, string> InjectedBugTourTestCases
     {
         get
         {
@@ -96,7 +96,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     }
 
     [Theory]
-    [MemberData(nameof(InjectedBugTours))]
+    [MemberData(nameof(InjectedBugTourTestCases))]
     public async Task Injected_bug_violates_the_invariant_that_its_tour_names(string tour, string invariant)
     {
         var (page, browserErrors) = await OpenLabPageAsync(InitialUrlFragment);
@@ -181,7 +181,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     {
         var page = await chromium.NewPageAsync();
         var browserErrors = new BrowserErrorCollector(page);
-        await page.GotoAsync(lab.Address + fragment);
+        await page.GotoAsync(lab.BaseUrl + fragment);
         return (page, browserErrors);
     }
 

@@ -11,7 +11,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     private const string SystemdPath = "/usr/lib/systemd/systemd";
 
     /// <summary>What a machine needs of <c>/etc</c> for a user to be added.</summary>
-    private static readonly string[] UserAccountFiles =
+    private static readonly string[] EtcUserAccountFileNames =
     [
         "passwd",
         "group",
@@ -21,9 +21,9 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         "nsswitch.conf",
     ];
 
-    private readonly TemporaryFolder _hostRootDirectories = new();
+    private readonly TemporaryFolder _hostFileSystemsFolder = new();
     private readonly string _cgroupPath;
-    private readonly TestProcess _supervisorProcess;
+    private readonly TestChildProcess _supervisorProcess;
 
     private MultiHostTestbed(string cgroupRoot, int count)
     {
@@ -32,11 +32,11 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
             .FullName;
         foreach (var host in Enumerable.Range(1, count))
         {
-            var etc = Directory.CreateDirectory(Path.Combine(_hostRootDirectories[$"{host}"], "etc")).FullName;
+            var etc = Directory.CreateDirectory(Path.Combine(_hostFileSystemsFolder[$"{host}"], "etc")).FullName;
             Directory.CreateDirectory(Path.Combine(etc, "systemd", "system"));
             Directory.CreateDirectory(GetHomeDirectory(host));
             File.WriteAllText(Path.Combine(etc, "machine-id"), "");
-            foreach (var file in UserAccountFiles.Where(file => File.Exists($"/etc/{file}")))
+            foreach (var file in EtcUserAccountFileNames.Where(file => File.Exists($"/etc/{file}")))
             {
                 File.Copy($"/etc/{file}", Path.Combine(etc, file));
             }
@@ -45,17 +45,17 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         string[] unshareOptions = ["--fork", "--kill-child", "--pid", "--net", "--mount"];
         var script = Path.Combine(Repository.Root, "tests", "Ordo.EndToEnd.Tests", "MultiHost", "hosts.sh");
         var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "../../.."));
-        _supervisorProcess = TestProcess.Start(
+        _supervisorProcess = TestChildProcess.Start(
             "/",
             "/usr/bin/unshare",
             [
                 .. unshareOptions,
                 "/bin/bash",
                 script,
-                _hostRootDirectories.Path,
+                _hostFileSystemsFolder.Path,
                 _cgroupPath,
                 $"{count}",
-                Path.GetDirectoryName(Repository.OrdoExecutable)!,
+                Path.GetDirectoryName(Repository.OrdoExecutablePath)!,
                 runtime,
             ]
         );
@@ -64,8 +64,8 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     /// <summary>
     /// What is typed to start <c>ordo</c> as it was built, in a file that can be installed anywhere on a machine.
     /// </summary>
-    public static string LauncherScript { get; } =
-        $"#!/bin/sh\nDOTNET_ROOT=/opt/dotnet exec /opt/ordo/{Path.GetFileName(Repository.OrdoExecutable)} \"$@\"\n";
+    public static string OrdoLauncherScriptText { get; } =
+        $"#!/bin/sh\nDOTNET_ROOT=/opt/dotnet exec /opt/ordo/{Path.GetFileName(Repository.OrdoExecutablePath)} \"$@\"\n";
 
     /// <summary>Starts some; skips the test where that cannot be.</summary>
     public static async Task<MultiHostTestbed> StartAsync(int count)
@@ -78,7 +78,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
             Environment.IsPrivilegedProcess && File.Exists(SystemdPath) && cgroupRoot is not null,
             "root, systemd and cgroup v2"
         );
-        var probe = await TestProcess.RunAsync(
+        var probe = await TestChildProcess.RunAsync(
             "/",
             "/usr/bin/unshare",
             ["--pid", "--fork", "--net", "--mount", "--uts", "--ipc", "--cgroup", "true"]
@@ -91,7 +91,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
                 testbed._supervisorProcess.ExitCodeTask.IsCompleted
                 || (
                     testbed.FindInitProcessId(host) is not null
-                    && (await testbed.RunShellAsync(host, "systemctl is-system-running")).OutputLines
+                    && (await testbed.RunShellOnHostAsync(host, "systemctl is-system-running")).OutputLines
                         is ["running" or "degraded"]
                 )
             );
@@ -105,13 +105,13 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     }
 
     /// <summary>The folder of root on a machine, where what is typed begins.</summary>
-    public string GetHomeDirectory(int host) => Path.Combine(_hostRootDirectories[$"{host}"], "root");
+    public string GetHomeDirectory(int host) => Path.Combine(_hostFileSystemsFolder[$"{host}"], "root");
 
     /// <summary>Types lines in a shell of root, which ends at the first that fails.</summary>
-    public Task<ProcessResult> RunShellAsync(int host, string script)
+    public Task<ProcessResult> RunShellOnHostAsync(int host, string script)
     {
         string[] cleanEnvironment = ["/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root"];
-        return TestProcess.RunAsync(
+        return TestChildProcess.RunAsync(
             "/",
             "/usr/bin/nsenter",
             ["--target", $"{FindInitProcessId(host)}", "--all", .. cleanEnvironment, "/bin/sh", "-ec", $"cd\n{script}"]
@@ -136,7 +136,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
             Directory.Delete(cgroup);
         }
 
-        _hostRootDirectories.Dispose();
+        _hostFileSystemsFolder.Dispose();
     }
 
     /// <summary>Its first process; null before it is there.</summary>

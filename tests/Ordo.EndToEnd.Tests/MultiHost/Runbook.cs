@@ -14,7 +14,7 @@ internal sealed partial class Runbook(string name)
     public async Task ExecuteAsync(MultiHostTestbed testbed, IReadOnlyList<List<string>> shellPreambles)
     {
         foreach (
-            Match step in StepRegex()
+            Match step in CommandStepRegex()
                 .Matches(
                     await File.ReadAllTextAsync(
                         Path.Combine(Repository.Root, "docs", "operations", $"{name}.md"),
@@ -37,7 +37,7 @@ internal sealed partial class Runbook(string name)
                 if (ScpCommandRegex().Match(command) is { Success: true } scpMatch)
                 {
                     (
-                        await TestProcess.RunAsync(
+                        await TestChildProcess.RunAsync(
                             testbed.GetHomeDirectory(host),
                             "/bin/cp",
                             [
@@ -51,7 +51,7 @@ internal sealed partial class Runbook(string name)
                 }
 
                 var preamble = shellPreambles[host - 1];
-                var result = await testbed.RunShellAsync(host, string.Join('\n', [.. preamble, command]));
+                var result = await testbed.RunShellOnHostAsync(host, string.Join('\n', [.. preamble, command]));
                 Assert.True(
                     result.ExitCode == 0,
                     $"{name}, ordo{host}# {command}\n{string.Join('\n', result.OutputLines.Concat(result.ErrorLines))}"
@@ -79,5 +79,5 @@ internal sealed partial class Runbook(string name)
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         RegexDefaults.TimeoutMs
     )]
-    private static partial Regex StepRegex();
+    private static partial Regex CommandStepRegex();
 }

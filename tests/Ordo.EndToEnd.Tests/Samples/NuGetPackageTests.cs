@@ -13,13 +13,13 @@ public sealed class NuGetPackageTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
-    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Shop_sample_builds_from_the_packages_and_issues_an_invoice()
     {
-        await PackAsync();
-        CreateStandaloneShop(_folder["source"]);
+        await PackNuGetPackagesAsync();
+        CopyShopSampleUsingPackages(_folder["source"]);
         await RunDotnetAsync(_folder["source"], ["build", "-o", _folder["built"]]);
 
         await using var shop = SampleAppProcess.StartProgram(
@@ -28,7 +28,7 @@ public sealed class NuGetPackageTests : IDisposable
             "--urls",
             "http://127.0.0.1:0"
         );
-        using var http = await shop.CreateHttpClientAsync();
+        using var http = await shop.WaitForUrlAndCreateClientAsync();
         using var response = await http.PostAsJsonAsync(
             "/orders",
             new
@@ -37,11 +37,11 @@ public sealed class NuGetPackageTests : IDisposable
                 customer = "Ada",
                 cents = 1250,
             },
-            CancellationToken
+            TestCancellationToken
         );
         Assert.Equal(
             $"INV-{DateTime.Now.Year}-00001",
-            (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(CancellationToken))!["number"]!
+            (string?)JsonNode.Parse(await response.Content.ReadAsStringAsync(TestCancellationToken))!["number"]!
         );
         Assert.Equal(0, await shop.StopAsync());
     }
@@ -49,15 +49,15 @@ public sealed class NuGetPackageTests : IDisposable
     [Fact]
     public async Task Every_README_example_builds_from_the_packages()
     {
-        await PackAsync();
-        var readme = await File.ReadAllTextAsync(Repository.GetFullPath("README.md"), CancellationToken);
+        await PackNuGetPackagesAsync();
+        var readme = await File.ReadAllTextAsync(Repository.GetFullPath("README.md"), TestCancellationToken);
         var examples = readme.Split("```csharp\n").Skip(1).Select(text => text.Split("```")[0]).ToList();
         Assert.NotEmpty(examples);
 
-        var folder = CreateApplication("Ordo.Server");
+        var folder = CreateProjectReferencingPackage("Ordo.Server");
         foreach (var example in examples)
         {
-            await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), example, CancellationToken);
+            await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), example, TestCancellationToken);
             await RunDotnetAsync(folder, ["build"]);
         }
     }
@@ -69,22 +69,22 @@ public sealed class NuGetPackageTests : IDisposable
             await using var member = await Ordo.Testing.OrdoTestMember.StartAsync();
             Console.WriteLine(await member.Client.GetSequence("tickets").NextAsync());
             """;
-        await PackAsync();
-        var folder = CreateApplication("Ordo.Testing");
+        await PackNuGetPackagesAsync();
+        var folder = CreateProjectReferencingPackage("Ordo.Testing");
         var source = Path.Combine(folder, "Program.cs");
-        await File.WriteAllTextAsync(source, $"using Ordo.Client;\n{program}", CancellationToken);
+        await File.WriteAllTextAsync(source, $"using Ordo.Client;\n{program}", TestCancellationToken);
         await RunDotnetAsync(folder, ["build", "-o", _folder["built"]]);
-        var result = await TestProcess.RunAsync(folder, Path.Combine(_folder["built"], "App"), []);
+        var result = await TestChildProcess.RunAsync(folder, Path.Combine(_folder["built"], "App"), []);
         Assert.Equal(["1"], result.AssertSuccess());
 
-        await File.WriteAllTextAsync(source, "_ = typeof(Ordo.Raft.RaftMachine);", CancellationToken);
-        var build = await TestProcess.RunAsync(folder, "dotnet", ["build", "-nodeReuse:false"]);
+        await File.WriteAllTextAsync(source, "_ = typeof(Ordo.Raft.RaftMachine);", TestCancellationToken);
+        var build = await TestChildProcess.RunAsync(folder, "dotnet", ["build", "-nodeReuse:false"]);
         Assert.Contains(build.OutputLines, line => line.Contains("error CS0234", StringComparison.Ordinal));
     }
 
     public void Dispose() => _folder.Dispose();
 
-    private async Task PackAsync()
+    private async Task PackNuGetPackagesAsync()
     {
         string[] packOptions =
         [
@@ -106,10 +106,10 @@ public sealed class NuGetPackageTests : IDisposable
     }
 
     /// <summary>Creates a web project without sources that references one package, and returns its folder.</summary>
-    private string CreateApplication(string package)
+    private string CreateProjectReferencingPackage(string package)
     {
         var folder = Directory.CreateDirectory(_folder["source"]).FullName;
-        WriteBuildProperties(folder);
+        WriteMsBuildPropsFiles(folder);
         File.WriteAllText(
             Path.Combine(folder, "App.csproj"),
             $"""
@@ -127,7 +127,7 @@ public sealed class NuGetPackageTests : IDisposable
     /// The sample with packages in place of the projects beside it. What others publish comes from where this
     /// repository's own build has it: nothing is downloaded.
     /// </summary>
-    private void CreateStandaloneShop(string folder)
+    private void CopyShopSampleUsingPackages(string folder)
     {
         var sample = Path.Combine(Repository.Root, "samples", "Shop");
         Directory.CreateDirectory(folder);
@@ -149,11 +149,11 @@ public sealed class NuGetPackageTests : IDisposable
 
         Assert.DoesNotContain("ProjectReference", text, StringComparison.Ordinal);
         File.WriteAllText(project, text);
-        WriteBuildProperties(folder);
+        WriteMsBuildPropsFiles(folder);
     }
 
     /// <summary>Lets the projects in a folder restore the packed packages, without any download.</summary>
-    private void WriteBuildProperties(string folder)
+    private void WriteMsBuildPropsFiles(string folder)
     {
         File.Copy(Repository.GetFullPath("Directory.Packages.props"), Path.Combine(folder, "Directory.Packages.props"));
         File.WriteAllText(
@@ -167,14 +167,14 @@ public sealed class NuGetPackageTests : IDisposable
                 <ManagePackageVersionsCentrally>true</ManagePackageVersionsCentrally>
                 <RestoreSources>{_folder["packages"]}</RestoreSources>
                 <RestorePackagesPath>{_folder["taken"]}</RestorePackagesPath>
-                <RestoreFallbackFolders>{string.Join(';', GetPackageFolders())}</RestoreFallbackFolders>
+                <RestoreFallbackFolders>{string.Join(';', GetNuGetCacheFolders())}</RestoreFallbackFolders>
               </PropertyGroup>
             </Project>
             """
         );
     }
 
-    private static IEnumerable<string> GetPackageFolders()
+    private static IEnumerable<string> GetNuGetCacheFolders()
     {
         using var assets = JsonDocument.Parse(
             File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "../../../obj/Shop/project.assets.json"))
@@ -185,7 +185,7 @@ public sealed class NuGetPackageTests : IDisposable
     private static async Task RunDotnetAsync(string folder, string[] arguments)
     {
         // A node that stays would hold the output open.
-        var result = await TestProcess.RunAsync(
+        var result = await TestChildProcess.RunAsync(
             folder,
             "dotnet",
             [.. arguments, "-v:q", "-nologo", "-nodeReuse:false"]

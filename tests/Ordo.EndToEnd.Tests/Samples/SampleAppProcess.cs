@@ -9,9 +9,9 @@ namespace Ordo.Samples.Tests;
 /// </summary>
 internal sealed class SampleAppProcess : IAsyncDisposable
 {
-    private readonly TestProcess _process;
+    private readonly TestChildProcess _process;
 
-    private SampleAppProcess(TestProcess process) => _process = process;
+    private SampleAppProcess(TestChildProcess process) => _process = process;
 
     /// <summary>What it has told so far, on standard output and then on standard error.</summary>
     public IEnumerable<string> AllOutputLines => _process.OutputLines.Concat(_process.ErrorLines);
@@ -25,7 +25,7 @@ internal sealed class SampleAppProcess : IAsyncDisposable
         string program,
         string folder,
         params IReadOnlyList<string> arguments
-    ) => new(TestProcess.Start(Directory.CreateDirectory(folder).FullName, program, arguments));
+    ) => new(TestChildProcess.Start(Directory.CreateDirectory(folder).FullName, program, arguments));
 
     /// <summary>Leaves a sequence of the member at a port with one id, the last one there is.</summary>
     public static async Task RecreateSequenceWithOneIdLeftAsync(int apiPort, string sequence)
@@ -42,13 +42,13 @@ internal sealed class SampleAppProcess : IAsyncDisposable
     }
 
     /// <summary>The next line of its standard output that contains a text.</summary>
-    public Task<string> WaitForLineAsync(string text) =>
+    public Task<string> WaitForOutputLineAsync(string text) =>
         _process.WaitForNextOutputLineAsync(line => line.Contains(text, StringComparison.Ordinal), text);
 
     /// <summary>Where it serves web pages; waits until it does.</summary>
-    public async Task<HttpClient> CreateHttpClientAsync()
+    public async Task<HttpClient> WaitForUrlAndCreateClientAsync()
     {
-        var line = await WaitForLineAsync("Now listening on: ");
+        var line = await WaitForOutputLineAsync("Now listening on: ");
         return new HttpClient
         {
             BaseAddress = new Uri(line[line.IndexOf("http", StringComparison.Ordinal)..]),
@@ -58,16 +58,16 @@ internal sealed class SampleAppProcess : IAsyncDisposable
 
     /// <summary>The number behind the last space of the next line with a text.</summary>
     public async Task<long> WaitForPrintedNumberAsync(string text) =>
-        long.Parse((await WaitForLineAsync(text)).Split(' ')[^1], CultureInfo.InvariantCulture);
+        long.Parse((await WaitForOutputLineAsync(text)).Split(' ')[^1], CultureInfo.InvariantCulture);
 
     /// <summary>Asks it to end, as a service manager does, and gives its exit code.</summary>
-    public Task<int> StopAsync() => _process.StopAsync();
+    public Task<int> StopAsync() => _process.TerminateAndWaitAsync();
 
     /// <summary>Its exit code, once it has ended by itself.</summary>
     public Task<int> WaitForExitAsync() => _process.WaitForExitAsync();
 
     /// <summary>Ends it without a word, as a crash does.</summary>
-    public Task KillAsync() => _process.KillAsync();
+    public Task KillAsync() => _process.KillAndWaitAsync();
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 }

@@ -24,7 +24,7 @@ public sealed class ShopInMemoryTests : IDisposable
     public ShopInMemoryTests() =>
         _clock.SetLocalTimeZone(TimeZoneInfo.CreateCustomTimeZone("shop", TimeSpan.FromHours(2), "shop", "shop"));
 
-    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("Ordo:data=real-data", "Ordo:listen=192.0.2.1", "Ordo:apiPort=7410")] // An address that no machine has: a port would fail the start.
@@ -38,18 +38,18 @@ public sealed class ShopInMemoryTests : IDisposable
     [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")] // The shop takes the client of a cluster then.
     public async Task In_memory_member_uses_no_files_or_ports_regardless_of_configuration(params string[] settings)
     {
-        using var shop = StartShop(settings);
+        using var shop = CreateShopAppFactory(settings);
         using var http = shop.CreateClient();
-        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
-        Assert.Equal("INV-2026-00002", await PlaceOrderAsync(http, "o-2"));
-        Assert.Equal("Healthy", await http.GetStringAsync(new Uri("/health", UriKind.Relative), CancellationToken));
+        Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
+        Assert.Equal("INV-2026-00002", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));
+        Assert.Equal("Healthy", await http.GetStringAsync(new Uri("/health", UriKind.Relative), TestCancellationToken));
         Assert.Equal(
             2,
             (
                 await shop
                     .Services.GetRequiredService<IOrdoClient>()
                     .GetSequence("invoices")
-                    .GetAsync(cancellationToken: CancellationToken)
+                    .GetAsync(cancellationToken: TestCancellationToken)
             )!.LastId
         );
         Assert.Equal(["shop.db"], Directory.GetFileSystemEntries(_folder["shop"]).Select(Path.GetFileName));
@@ -58,32 +58,32 @@ public sealed class ShopInMemoryTests : IDisposable
     [Fact]
     public async Task Injected_fault_fails_an_order_and_the_retry_gets_its_number()
     {
-        using var shop = StartShop();
+        using var shop = CreateShopAppFactory();
         using var http = shop.CreateClient();
-        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
+        Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
         shop.Services.GetRequiredService<OrdoFaults>().DropResponses();
         using var failed = await PostOrderAsync(http, "o-2");
         Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.StatusCode);
-        Assert.Equal("INV-2026-00003", await PlaceOrderAsync(http, "o-3"));
-        Assert.Equal("INV-2026-00002", await PlaceOrderAsync(http, "o-2"));
+        Assert.Equal("INV-2026-00003", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-3"));
+        Assert.Equal("INV-2026-00002", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));
     }
 
     [Fact]
     public async Task Year_changes_in_the_local_time_zone_and_an_order_retains_its_number()
     {
-        using var shop = StartShop();
+        using var shop = CreateShopAppFactory();
         using var http = shop.CreateClient();
         _clock.SetUtcNow(new DateTimeOffset(2026, 12, 31, 21, 59, 0, TimeSpan.Zero));
-        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
+        Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
         _clock.Advance(TimeSpan.FromMinutes(2));
-        Assert.Equal("INV-2027-00001", await PlaceOrderAsync(http, "o-2"));
-        Assert.Equal("INV-2026-00001", await PlaceOrderAsync(http, "o-1"));
-        Assert.Equal("INV-2027-00002", await PlaceOrderAsync(http, "o-3"));
+        Assert.Equal("INV-2027-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-2"));
+        Assert.Equal("INV-2026-00001", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-1"));
+        Assert.Equal("INV-2027-00002", await PlaceOrderAndGetInvoiceNumberAsync(http, "o-3"));
     }
 
     public void Dispose() => _folder.Dispose();
 
-    private WebApplicationFactory<Program> StartShop(params string[] settings) =>
+    private WebApplicationFactory<Program> CreateShopAppFactory(params string[] settings) =>
         new WebApplicationFactory<Program>().WithWebHostBuilder(http =>
         {
             http.UseContentRoot(Directory.CreateDirectory(_folder["shop"]).FullName);
@@ -101,13 +101,13 @@ public sealed class ShopInMemoryTests : IDisposable
                 customer = "Ada",
                 cents = 1250,
             },
-            CancellationToken
+            TestCancellationToken
         );
 
-    private static async Task<string> PlaceOrderAsync(HttpClient http, string orderId)
+    private static async Task<string> PlaceOrderAndGetInvoiceNumberAsync(HttpClient http, string orderId)
     {
         using var response = await PostOrderAsync(http, orderId);
-        var text = await response.Content.ReadAsStringAsync(CancellationToken);
+        var text = await response.Content.ReadAsStringAsync(TestCancellationToken);
         Assert.True(response.IsSuccessStatusCode, text);
         return (string)JsonNode.Parse(text)!["number"]!;
     }

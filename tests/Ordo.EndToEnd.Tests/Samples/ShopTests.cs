@@ -13,27 +13,27 @@ public sealed class ShopTests : IDisposable
 
     private readonly TemporaryFolder _folder = new();
 
-    private static CancellationToken CancellationToken => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Orders_get_consecutive_invoices_and_a_retry_gets_the_same_one()
     {
         await using var shop = StartShop();
-        using var http = await shop.CreateHttpClientAsync();
-        var first = await PlaceOrderAsync(http, "o-1");
+        using var http = await shop.WaitForUrlAndCreateClientAsync();
+        var first = await PlaceOrderAndGetInvoiceAsync(http, "o-1");
         Assert.Equal(
-            (FormatDocumentNumber(1), "o-1", "Ada", 1250, null),
+            (FormatBillingDocumentNumber(1), "o-1", "Ada", 1250, null),
             (first.Number, first.OrderId, first.Customer, first.Cents, first.CreditedInvoice)
         );
-        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
-        Assert.Equal(first, await PlaceOrderAsync(http, "o-1"));
-        Assert.Equal(["o-1", "o-2"], (await ListDocumentsAsync(http)).Select(invoice => invoice.OrderId));
+        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(http, "o-2")).Number);
+        Assert.Equal(first, await PlaceOrderAndGetInvoiceAsync(http, "o-1"));
+        Assert.Equal(["o-1", "o-2"], (await ListBillingDocumentsAsync(http)).Select(invoice => invoice.OrderId));
         Assert.Contains(
             "<title>Shop</title>",
-            await http.GetStringAsync(new Uri("/", UriKind.Relative), CancellationToken),
+            await http.GetStringAsync(new Uri("/", UriKind.Relative), TestCancellationToken),
             StringComparison.Ordinal
         );
-        Assert.Equal("Healthy", await http.GetStringAsync(new Uri("/health", UriKind.Relative), CancellationToken));
+        Assert.Equal("Healthy", await http.GetStringAsync(new Uri("/health", UriKind.Relative), TestCancellationToken));
         using var invalid = await PostOrderAsync(http, "o 1");
         Assert.Equal(HttpStatusCode.BadRequest, invalid.StatusCode);
         Assert.Equal(0, await shop.StopAsync());
@@ -43,28 +43,28 @@ public sealed class ShopTests : IDisposable
     public async Task Retry_after_a_rolled_back_transaction_leaves_no_gap()
     {
         await using var shop = StartShop();
-        using var http = await shop.CreateHttpClientAsync();
-        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
+        using var http = await shop.WaitForUrlAndCreateClientAsync();
+        Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number);
         ExecuteSql(FailInsertsTriggerSql);
         using (var failed = await PostOrderAsync(http, "o-2"))
         {
             Assert.Equal(HttpStatusCode.ServiceUnavailable, failed.StatusCode);
         }
 
-        Assert.Single(await ListDocumentsAsync(http));
+        Assert.Single(await ListBillingDocumentsAsync(http));
         ExecuteSql("DROP TRIGGER reject_insert");
-        Assert.Equal(FormatDocumentNumber(3), (await PlaceOrderAsync(http, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
-        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        Assert.Equal(FormatBillingDocumentNumber(3), (await PlaceOrderAndGetInvoiceAsync(http, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
+        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(http, "o-2")).Number);
         Assert.Equal(
-            [FormatDocumentNumber(1), FormatDocumentNumber(2), FormatDocumentNumber(3)],
-            (await ListDocumentsAsync(http)).Select(invoice => invoice.Number).Order()
+            [FormatBillingDocumentNumber(1), FormatBillingDocumentNumber(2), FormatBillingDocumentNumber(3)],
+            (await ListBillingDocumentsAsync(http)).Select(invoice => invoice.Number).Order()
         );
     }
 
     [Fact]
     public async Task Cancellation_voids_an_unused_number_or_issues_a_credit_note()
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
@@ -72,37 +72,37 @@ public sealed class ShopTests : IDisposable
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
-        await cluster.WaitForLineAsync("ticket 1");
+        await cluster.WaitForOutputLineAsync("ticket 1");
         await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
-        using var http = await shop.CreateHttpClientAsync();
+        using var http = await shop.WaitForUrlAndCreateClientAsync();
         ExecuteSql(FailInsertsTriggerSql);
         (await PostOrderAsync(http, "o-1")).Dispose();
         ExecuteSql("DROP TRIGGER reject_insert");
-        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(http, "o-2")).Number);
         for (var i = 0; i < 2; i++)
         {
             using var abandoned = await CancelOrderAsync(http, "o-1");
             Assert.Equal(HttpStatusCode.NoContent, abandoned.StatusCode);
             using var reversed = await CancelOrderAsync(http, "o-2");
-            var credit = await ReadDocumentAsync(reversed);
+            var credit = await ReadBillingDocumentAsync(reversed);
             Assert.Equal(
-                (FormatDocumentNumber(1, "CN"), FormatDocumentNumber(2), -1250),
+                (FormatBillingDocumentNumber(1, "CN"), FormatBillingDocumentNumber(2), -1250),
                 (credit.Number, credit.CreditedInvoice, credit.Cents)
             );
         }
 
         using var retry = await PostOrderAsync(http, "o-1");
         Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode); // An order that was given up is not placed by sending it again.
-        Assert.Equal(FormatDocumentNumber(3), (await PlaceOrderAsync(http, "o-3")).Number);
+        Assert.Equal(FormatBillingDocumentNumber(3), (await PlaceOrderAndGetInvoiceAsync(http, "o-3")).Number);
         Assert.Equal(
-            [FormatDocumentNumber(2), FormatDocumentNumber(1, "CN"), FormatDocumentNumber(3)],
-            (await ListDocumentsAsync(http)).Select(document => document.Number)
+            [FormatBillingDocumentNumber(2), FormatBillingDocumentNumber(1, "CN"), FormatBillingDocumentNumber(3)],
+            (await ListBillingDocumentsAsync(http)).Select(document => document.Number)
         );
 
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var register = await api.GetStringAsync(
-            new Uri($"/v1/sequences/invoices/register?number={FormatDocumentNumber(1)}", UriKind.Relative),
-            CancellationToken
+            new Uri($"/v1/sequences/invoices/register?number={FormatBillingDocumentNumber(1)}", UriKind.Relative),
+            TestCancellationToken
         );
         Assert.Contains("\"reason\":\"order o-1: no answer\"", register, StringComparison.Ordinal);
     }
@@ -110,7 +110,7 @@ public sealed class ShopTests : IDisposable
     [Fact]
     public async Task Exhausted_sequence_returns_a_conflict_without_a_retry_hint()
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
@@ -118,7 +118,7 @@ public sealed class ShopTests : IDisposable
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
-        await cluster.WaitForLineAsync("ticket 1");
+        await cluster.WaitForOutputLineAsync("ticket 1");
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         using var created = await api.PutAsJsonAsync(
             new Uri("/v1/sequences/invoices", UriKind.Relative),
@@ -129,17 +129,20 @@ public sealed class ShopTests : IDisposable
                 chronological = true,
                 starts = new Dictionary<string, long> { [$"{DateTime.Now.Year}"] = long.MaxValue - 1 },
             },
-            CancellationToken
+            TestCancellationToken
         );
         created.EnsureSuccessStatusCode();
         await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
-        using var http = await shop.CreateHttpClientAsync();
-        Assert.Equal(FormatDocumentNumber(long.MaxValue - 1), (await PlaceOrderAsync(http, "o-1")).Number);
+        using var http = await shop.WaitForUrlAndCreateClientAsync();
+        Assert.Equal(
+            FormatBillingDocumentNumber(long.MaxValue - 1),
+            (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number
+        );
         using var rejected = await PostOrderAsync(http, "o-2");
         Assert.Equal(HttpStatusCode.Conflict, rejected.StatusCode);
         Assert.DoesNotContain(
             "again",
-            await rejected.Content.ReadAsStringAsync(CancellationToken),
+            await rejected.Content.ReadAsStringAsync(TestCancellationToken),
             StringComparison.Ordinal
         );
     }
@@ -149,7 +152,7 @@ public sealed class ShopTests : IDisposable
     {
         await using (var shop = StartShop())
         {
-            using var http = await shop.CreateHttpClientAsync();
+            using var http = await shop.WaitForUrlAndCreateClientAsync();
             ExecuteSql(FailInsertsTriggerSql);
             (await PostOrderAsync(http, "o-1")).Dispose();
             await shop.KillAsync();
@@ -157,15 +160,15 @@ public sealed class ShopTests : IDisposable
 
         ExecuteSql("DROP TRIGGER reject_insert");
         await using var restarted = StartShop();
-        using var restartedHttp = await restarted.CreateHttpClientAsync();
-        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(restartedHttp, "o-2")).Number);
-        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(restartedHttp, "o-1")).Number);
+        using var restartedHttp = await restarted.WaitForUrlAndCreateClientAsync();
+        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(restartedHttp, "o-2")).Number);
+        Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(restartedHttp, "o-1")).Number);
     }
 
     [Fact]
     public async Task Uses_an_external_cluster_when_endpoints_are_configured()
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
@@ -173,12 +176,12 @@ public sealed class ShopTests : IDisposable
             "1.00:00:00",
             $"--Ordo:apiPort={port}"
         );
-        await cluster.WaitForLineAsync("ticket 1");
+        await cluster.WaitForOutputLineAsync("ticket 1");
         await using var shop = StartShop($"--Ordo:Endpoints:0=127.0.0.1:{port}");
-        using var http = await shop.CreateHttpClientAsync();
-        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
-        Assert.Equal(FormatDocumentNumber(1), (await PlaceOrderAsync(http, "o-1")).Number);
-        Assert.Equal(FormatDocumentNumber(2), (await PlaceOrderAsync(http, "o-2")).Number);
+        using var http = await shop.WaitForUrlAndCreateClientAsync();
+        Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number);
+        Assert.Equal(FormatBillingDocumentNumber(1), (await PlaceOrderAndGetInvoiceAsync(http, "o-1")).Number);
+        Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(http, "o-2")).Number);
         Assert.False(Directory.Exists(Path.Combine(_folder["shop"], "ordo-data")));
     }
 
@@ -196,35 +199,35 @@ public sealed class ShopTests : IDisposable
                 customer = "Ada",
                 cents = 1250,
             },
-            CancellationToken
+            TestCancellationToken
         );
 
-    private static async Task<BillingDocument> PlaceOrderAsync(HttpClient http, string orderId)
+    private static async Task<BillingDocument> PlaceOrderAndGetInvoiceAsync(HttpClient http, string orderId)
     {
         using var response = await PostOrderAsync(http, orderId);
-        return await ReadDocumentAsync(response);
+        return await ReadBillingDocumentAsync(response);
     }
 
     private static Task<HttpResponseMessage> CancelOrderAsync(HttpClient http, string orderId) =>
         http.PostAsync(
             new Uri($"/orders/{orderId}/cancel?reason=no+answer", UriKind.Relative),
             content: null,
-            CancellationToken
+            TestCancellationToken
         );
 
     /// <summary>A number of this year, which is that of the machine's time zone.</summary>
-    private static string FormatDocumentNumber(long id, string kind = "INV") =>
+    private static string FormatBillingDocumentNumber(long id, string kind = "INV") =>
         $"{kind}-{DateTime.Now.Year}-{id:00000}";
 
-    private static async Task<BillingDocument> ReadDocumentAsync(HttpResponseMessage response)
+    private static async Task<BillingDocument> ReadBillingDocumentAsync(HttpResponseMessage response)
     {
-        var text = await response.Content.ReadAsStringAsync(CancellationToken);
+        var text = await response.Content.ReadAsStringAsync(TestCancellationToken);
         Assert.True(response.IsSuccessStatusCode, text);
         return JsonSerializer.Deserialize<BillingDocument>(text, JsonSerializerOptions.Web)!;
     }
 
-    private static async Task<IReadOnlyList<BillingDocument>> ListDocumentsAsync(HttpClient http) =>
-        (await http.GetFromJsonAsync<List<BillingDocument>>("/documents", CancellationToken))!;
+    private static async Task<IReadOnlyList<BillingDocument>> ListBillingDocumentsAsync(HttpClient http) =>
+        (await http.GetFromJsonAsync<List<BillingDocument>>("/documents", TestCancellationToken))!;
 
     /// <summary>Changes the shop's database behind its back, as a fault does.</summary>
     private void ExecuteSql(string sql)

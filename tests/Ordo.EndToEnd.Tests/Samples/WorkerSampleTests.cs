@@ -30,7 +30,7 @@ public sealed class WorkerSampleTests : IDisposable
     [Fact]
     public async Task Two_workers_on_one_cluster_print_each_ID_once()
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
@@ -42,7 +42,7 @@ public sealed class WorkerSampleTests : IDisposable
         string[] arguments = ["--Interval", "00:00:00.001", "--Count", "20", $"--Ordo:Endpoints:0=127.0.0.1:{port}"];
         await using var first = SampleAppProcess.Start("Worker", _folder["first"], arguments);
         await using var second = SampleAppProcess.Start("Worker", _folder["second"], arguments);
-        var ids = await Task.WhenAll(ReadIdsAsync(first, 20), ReadIdsAsync(second, 20));
+        var ids = await Task.WhenAll(ReadPrintedIdsAsync(first, 20), ReadPrintedIdsAsync(second, 20));
         Assert.Equal(Enumerable.Range(2, 40).Select(id => (long)id), ids.SelectMany(batch => batch).Order());
         Assert.Equal(0, await cluster.StopAsync());
     }
@@ -50,7 +50,7 @@ public sealed class WorkerSampleTests : IDisposable
     [Fact]
     public async Task Exits_with_an_error_when_the_sequence_is_exhausted()
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         await using var cluster = SampleAppProcess.Start(
             "Worker",
             _folder["cluster"],
@@ -69,7 +69,7 @@ public sealed class WorkerSampleTests : IDisposable
         );
         Assert.Equal(long.MaxValue, await worker.WaitForPrintedNumberAsync("ticket"));
         Assert.Equal(1, await worker.WaitForExitAsync());
-        await worker.WaitForLineAsync("cannot give");
+        await worker.WaitForOutputLineAsync("cannot give");
     }
 
     [Fact]
@@ -84,7 +84,7 @@ public sealed class WorkerSampleTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    private static async Task<List<long>> ReadIdsAsync(SampleAppProcess worker, int count)
+    private static async Task<List<long>> ReadPrintedIdsAsync(SampleAppProcess worker, int count)
     {
         var ids = new List<long>();
         while (ids.Count < count)

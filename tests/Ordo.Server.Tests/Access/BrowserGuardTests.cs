@@ -9,12 +9,13 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Access;
 
 /// <summary>Requests as a browser sends them for a foreign page, and the requests that must keep working.</summary>
-public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
-    : IClassFixture<BrowserGuardTests.MemberFixture>
+public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture member)
+    : IClassFixture<BrowserGuardTests.AllowlistedMemberFixture>
 {
     private const string AdminToken = "the-token-of-the-first-admin";
     private const string AllowedOrigin = "https://app.example";
-    private const string BrowserUserAgent = "User-Agent: Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101 Firefox/140.0";
+    private const string BrowserUserAgentHeader =
+        "User-Agent: Mozilla/5.0 (X11; Linux x86_64) Gecko/20100101 Firefox/140.0";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -28,12 +29,12 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
     [InlineData("Sec-Fetch-Site: same-site")]
     [InlineData("Host: ordo.example|Origin: https://ordo.example|Sec-Fetch-Site: cross-site")]
     [InlineData("Referer: http://evil.example/")]
-    [InlineData(BrowserUserAgent)]
+    [InlineData(BrowserUserAgentHeader)]
     public async Task A_cross_origin_write_is_rejected_and_has_no_effect(string headers)
     {
         var sequence = $"/v1/sequences/{Guid.NewGuid()}";
 
-        var response = await SendAsync("POST", $"{sequence}/next", headers);
+        var response = await SendWithHeadersAsync("POST", $"{sequence}/next", headers);
 
         Assert.Equal((HttpStatusCode.Forbidden, "cross-origin"), (response.Status, response.ErrorCode));
         Assert.Contains("http:allowedOrigins", response.BodyText, StringComparison.Ordinal);
@@ -45,14 +46,14 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
     [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: no-cors")]
     [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
     [InlineData("GET", "consumer", "Sec-Fetch-Site: none")] // A link in an email that redirects here.
-    [InlineData("GET", "consumer", "Host: 0.0.0.0:7410|" + BrowserUserAgent)] // No Sec-Fetch-Site, because this is not localhost.
-    [InlineData("HEAD", "CONSUMER", BrowserUserAgent)]
+    [InlineData("GET", "consumer", "Host: 0.0.0.0:7410|" + BrowserUserAgentHeader)] // No Sec-Fetch-Site, because this is not localhost.
+    [InlineData("HEAD", "CONSUMER", BrowserUserAgentHeader)]
     public async Task A_cross_origin_page_cannot_move_a_consumer_offset(string method, string parameter, string headers)
     {
         var topic = $"/v1/topics/{Guid.NewGuid()}";
         await _api.SendAsync("POST", $"{topic}/messages", "one");
 
-        var response = await SendAsync(method, $"{topic}/messages?{parameter}=mailer&from=2", headers);
+        var response = await SendWithHeadersAsync(method, $"{topic}/messages?{parameter}=mailer&from=2", headers);
 
         Assert.Equal(HttpStatusCode.Forbidden, response.Status);
         Assert.DoesNotContain("mailer", (await _api.GetAsync(topic)).BodyText, StringComparison.Ordinal);
@@ -69,7 +70,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
     {
         foreach (var path in new[] { "/", "/metrics", "/v1/cluster/backup" })
         {
-            var response = await SendAsync("GET", path, $"Host: {host}|Sec-Fetch-Site: same-origin");
+            var response = await SendWithHeadersAsync("GET", path, $"Host: {host}|Sec-Fetch-Site: same-origin");
             Assert.Equal((HttpStatusCode.Forbidden, "host-not-allowed"), (response.Status, response.ErrorCode));
             Assert.Contains("http:allowedHosts", response.BodyText, StringComparison.Ordinal);
         }
@@ -103,15 +104,15 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
     [InlineData("User-Agent: Mozilla/5.0 (Windows NT 10.0) PowerShell/7.4")]
     [InlineData("User-Agent: node|Sec-Fetch-Mode: cors")]
     public async Task Other_clients_and_same_origin_pages_may_write(string headers) =>
-        Assert.Equal(HttpStatusCode.OK, (await SendAsync("POST", "/v1/sequences/a/next", headers)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await SendWithHeadersAsync("POST", "/v1/sequences/a/next", headers)).Status);
 
     [Theory]
     [InlineData("/", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
     [InlineData("/registers", "Sec-Fetch-Site: same-site|Sec-Fetch-Mode: navigate")]
     [InlineData("/v1/cluster", "Sec-Fetch-Site: none")]
-    [InlineData("/v1/cluster", "Host: 10.1.2.3|" + BrowserUserAgent)]
+    [InlineData("/v1/cluster", "Host: 10.1.2.3|" + BrowserUserAgentHeader)]
     public async Task Allows_links_to_pages_and_direct_navigation(string path, string headers) =>
-        Assert.Equal(HttpStatusCode.OK, (await SendAsync("GET", path, headers)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await SendWithHeadersAsync("GET", path, headers)).Status);
 
     [Fact]
     public async Task A_gRPC_client_may_use_any_host_name()
@@ -135,7 +136,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
             ConfigureOptions = options => options with { AllowedOrigins = AllowedOrigin, FirstAdminToken = AdminToken },
         };
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
+        var api = cluster.CreateApiClient(1);
         const string path = "/v1/sequences/a/next";
         (string, string)[] preflight =
         [
@@ -152,7 +153,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
         Assert.Equal((HttpStatusCode.Forbidden, null), GetCorsResult(foreign));
         Assert.Equal((HttpStatusCode.Unauthorized, AllowedOrigin), GetCorsResult(anonymous));
 
-        static (HttpStatusCode, string?) GetCorsResult(TestResponse response) =>
+        static (HttpStatusCode, string?) GetCorsResult(TestHttpResponse response) =>
             (response.Status, response.GetHeader("Access-Control-Allow-Origin"));
     }
 
@@ -172,14 +173,14 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
     }
 
     /// <summary>Sends a request with headers that are written as "Name: value|Name: value".</summary>
-    private Task<TestResponse> SendAsync(string method, string path, string headers)
+    private Task<TestHttpResponse> SendWithHeadersAsync(string method, string path, string headers)
     {
         var pairs = headers.Split('|').Select(header => header.Split(": ", 2)).Select(parts => (parts[0], parts[1]));
         return _api.SendAsync(method, path, headers: [.. pairs]);
     }
 
     /// <summary>A member without users that listens on a real port.</summary>
-    public sealed class MemberFixture : IAsyncLifetime
+    public sealed class AllowlistedMemberFixture : IAsyncLifetime
     {
         private readonly TestCluster _cluster = new(1)
         {
@@ -196,7 +197,7 @@ public sealed class BrowserGuardTests(BrowserGuardTests.MemberFixture member)
         public async ValueTask InitializeAsync()
         {
             await _cluster.StartMemberAsync(1);
-            Api = _cluster.CreateClient(1);
+            Api = _cluster.CreateApiClient(1);
         }
 
         public ValueTask DisposeAsync() => _cluster.DisposeAsync();

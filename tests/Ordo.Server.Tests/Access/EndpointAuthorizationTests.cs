@@ -16,7 +16,7 @@ public sealed class EndpointAuthorizationTests
     private const string AdminToken = "a-token-of-more-than-20";
     private const string LimitedUserToken = "who-may-read-one-thing";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Every_nonpublic_HTTP_endpoint_requires_authentication_and_permission()
@@ -26,14 +26,14 @@ public sealed class EndpointAuthorizationTests
             ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
         };
         var server = await cluster.StartMemberAsync(1);
-        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).BaseAddress };
-        await GrantLimitedUserAsync(http);
+        using var http = new HttpClient { BaseAddress = cluster.CreateApiClient(1).BaseAddress };
+        await SetLimitedUserPermissionAsync(http);
 
         var publicRoutes = new List<string>();
         var endpoints = server
             .Services.GetRequiredService<EndpointDataSource>()
             .Endpoints.OfType<RouteEndpoint>()
-            .Where(endpoint => !IsGrpc(endpoint))
+            .Where(endpoint => !IsGrpcEndpoint(endpoint))
             .ToList();
         foreach (var endpoint in endpoints)
         {
@@ -47,17 +47,17 @@ public sealed class EndpointAuthorizationTests
                             : "1"
                     )
                 );
-                var anonymousStatus = await GetHttpStatusAsync(http, method, path, token: null);
+                var anonymousStatus = await SendHttpAndGetStatusAsync(http, method, path, token: null);
                 if (anonymousStatus != HttpStatusCode.Unauthorized)
                 {
                     publicRoutes.Add(endpoint.RoutePattern.RawText!);
                     continue;
                 }
 
-                Assert.Equal(HttpStatusCode.Unauthorized, await GetHttpStatusAsync(http, method, path, "wrong"));
+                Assert.Equal(HttpStatusCode.Unauthorized, await SendHttpAndGetStatusAsync(http, method, path, "wrong"));
                 var requiredPermission = endpoint.Metadata.GetMetadata<PermissionRequirement>()?.Permission;
                 Assert.True(
-                    (await GetHttpStatusAsync(http, method, path, LimitedUserToken) == HttpStatusCode.Forbidden)
+                    (await SendHttpAndGetStatusAsync(http, method, path, LimitedUserToken) == HttpStatusCode.Forbidden)
                         == (requiredPermission != StateMachine.Permission.None),
                     $"{method} {path}"
                 );
@@ -90,8 +90,8 @@ public sealed class EndpointAuthorizationTests
             ConfigureOptions = options => options with { FirstAdminToken = AdminToken },
         };
         await cluster.StartMemberAsync(1);
-        using var http = new HttpClient { BaseAddress = cluster.CreateClient(1).BaseAddress };
-        await GrantLimitedUserAsync(http);
+        using var http = new HttpClient { BaseAddress = cluster.CreateApiClient(1).BaseAddress };
+        await SetLimitedUserPermissionAsync(http);
 
         using var channel = GrpcChannel.ForAddress(http.BaseAddress!);
         var permittedMethods = new List<string>();
@@ -104,9 +104,9 @@ public sealed class EndpointAuthorizationTests
             }.SelectMany(service => service.Methods)
         )
         {
-            Assert.Equal(StatusCode.Unauthenticated, await GetGrpcStatusAsync(channel, method, token: null));
-            Assert.Equal(StatusCode.Unauthenticated, await GetGrpcStatusAsync(channel, method, "wrong"));
-            if (await GetGrpcStatusAsync(channel, method, LimitedUserToken) != StatusCode.PermissionDenied)
+            Assert.Equal(StatusCode.Unauthenticated, await CallGrpcAndGetStatusAsync(channel, method, token: null));
+            Assert.Equal(StatusCode.Unauthenticated, await CallGrpcAndGetStatusAsync(channel, method, "wrong"));
+            if (await CallGrpcAndGetStatusAsync(channel, method, LimitedUserToken) != StatusCode.PermissionDenied)
             {
                 permittedMethods.Add(method.Name);
             }
@@ -120,27 +120,33 @@ public sealed class EndpointAuthorizationTests
         // Of a stream each item is judged by itself, and a right that comes or goes counts at once.
         using var stream = new Sequences.SequencesClient(channel).NextStream(
             CreateAuthHeaders(LimitedUserToken),
-            cancellationToken: Cancellation
+            cancellationToken: TestCancellationToken
         );
-        Assert.Equal((int)StatusCode.PermissionDenied, await NextAsync(stream, "orders"));
-        await GrantLimitedUserAsync(http, "write");
-        Assert.Equal(0, await NextAsync(stream, "zzz-orders"));
-        await GrantLimitedUserAsync(http);
-        Assert.Equal((int)StatusCode.PermissionDenied, await NextAsync(stream, "zzz-orders"));
+        Assert.Equal((int)StatusCode.PermissionDenied, await SendNextItemAndGetStatusAsync(stream, "orders"));
+        await SetLimitedUserPermissionAsync(http, "write");
+        Assert.Equal(0, await SendNextItemAndGetStatusAsync(stream, "zzz-orders"));
+        await SetLimitedUserPermissionAsync(http);
+        Assert.Equal((int)StatusCode.PermissionDenied, await SendNextItemAndGetStatusAsync(stream, "zzz-orders"));
     }
 
-    private static async Task<int> NextAsync(AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> stream, string name)
+    private static async Task<int> SendNextItemAndGetStatusAsync(
+        AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> stream,
+        string name
+    )
     {
-        await stream.RequestStream.WriteAsync(new NextFrame { Items = { new NextItem { Name = name } } }, Cancellation);
-        Assert.True(await stream.ResponseStream.MoveNext(Cancellation));
+        await stream.RequestStream.WriteAsync(
+            new NextFrame { Items = { new NextItem { Name = name } } },
+            TestCancellationToken
+        );
+        Assert.True(await stream.ResponseStream.MoveNext(TestCancellationToken));
         return Assert.Single(stream.ResponseStream.Current.Items).Code;
     }
 
-    private static async Task GrantLimitedUserAsync(HttpClient http, string permission = "read")
+    private static async Task SetLimitedUserPermissionAsync(HttpClient http, string permission = "read")
     {
         var digest = Convert.ToHexStringLower(AuthenticationMiddleware.HashToken(LimitedUserToken));
         await Eventually.TrueAsync("the user is known", async () =>
-            await GetHttpStatusAsync(
+            await SendHttpAndGetStatusAsync(
                 http,
                 "PUT",
                 "/v1/access/small",
@@ -150,7 +156,7 @@ public sealed class EndpointAuthorizationTests
         );
     }
 
-    private static async Task<HttpStatusCode> GetHttpStatusAsync(
+    private static async Task<HttpStatusCode> SendHttpAndGetStatusAsync(
         HttpClient http,
         string method,
         string path,
@@ -163,11 +169,15 @@ public sealed class EndpointAuthorizationTests
             Content = method == "GET" ? null : new StringContent(body, Encoding.UTF8, "application/json"),
         };
         request.Headers.Authorization = token is null ? null : new AuthenticationHeaderValue("Bearer", token);
-        using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancellation);
+        using var response = await http.SendAsync(
+            request,
+            HttpCompletionOption.ResponseHeadersRead,
+            TestCancellationToken
+        );
         return response.StatusCode;
     }
 
-    private static bool IsGrpc(RouteEndpoint endpoint) =>
+    private static bool IsGrpcEndpoint(RouteEndpoint endpoint) =>
         endpoint.Metadata.Any(metadata => metadata.GetType().Name.Contains("Grpc", StringComparison.Ordinal))
         || endpoint.DisplayName?.StartsWith("gRPC", StringComparison.Ordinal) == true;
 
@@ -175,7 +185,7 @@ public sealed class EndpointAuthorizationTests
         token is null ? [] : new Metadata { { "authorization", $"Bearer {token}" } };
 
     /// <summary>Calls a method with an empty message, and gives how it ended.</summary>
-    private static async Task<StatusCode> GetGrpcStatusAsync(
+    private static async Task<StatusCode> CallGrpcAndGetStatusAsync(
         GrpcChannel channel,
         Google.Protobuf.Reflection.MethodDescriptor descriptor,
         string? token
@@ -193,7 +203,7 @@ public sealed class EndpointAuthorizationTests
             marshaller,
             marshaller
         );
-        var options = new CallOptions(CreateAuthHeaders(token), cancellationToken: Cancellation);
+        var options = new CallOptions(CreateAuthHeaders(token), cancellationToken: TestCancellationToken);
         try
         {
             switch (type)
@@ -205,13 +215,13 @@ public sealed class EndpointAuthorizationTests
                     await channel
                         .CreateCallInvoker()
                         .AsyncServerStreamingCall(method, null, options, [])
-                        .ResponseStream.MoveNext(Cancellation);
+                        .ResponseStream.MoveNext(TestCancellationToken);
                     break;
                 default:
                     using (var call = channel.CreateCallInvoker().AsyncDuplexStreamingCall(method, null, options))
                     {
                         await call.RequestStream.CompleteAsync();
-                        await call.ResponseStream.MoveNext(Cancellation);
+                        await call.ResponseStream.MoveNext(TestCancellationToken);
                     }
 
                     break;

@@ -19,17 +19,17 @@ public sealed class MultiTenancyTests
             ConfigureOptions = options => options with { MaxTopicBytes = 1024 * 1024 },
         };
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
-        var admin = await CreateUserAsync(api, "root", "admin");
-        var heavyUser = await CreateUserAsync(api, "greedy", "write", admin);
-        var lightUser = await CreateUserAsync(api, "modest", "write", admin);
+        var api = cluster.CreateApiClient(1);
+        var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
+        var heavyUser = await CreateUserAndGetAuthHeaderAsync(api, "greedy", "write", admin);
+        var lightUser = await CreateUserAndGetAuthHeaderAsync(api, "modest", "write", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
 
         var rejected = await PublishAsync(heavyUser);
 
         Assert.Equal((HttpStatusCode.TooManyRequests, "topic-quota-exceeded"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(lightUser)).Status);
-        var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).Json["quotas"]!.AsArray();
+        var quotas = (await api.SendAsync("GET", "/v1/cluster/quotas", headers: admin)).BodyJson["quotas"]!.AsArray();
         var row = quotas.Single(row => (string?)row!["user"] == "greedy" && (string?)row["resource"] == "messages")!;
         Assert.Equal(256 * 1024, (long)row["maxBytes"]!);
         Assert.InRange((long)row["bytes"]!, 200_000, 200_100);
@@ -37,7 +37,7 @@ public sealed class MultiTenancyTests
         await api.PutAsync("/v1/access/greedy", """{"write":[""],"quotaPercent":50}""", admin);
         Assert.Equal(HttpStatusCode.OK, (await PublishAsync(heavyUser)).Status);
 
-        Task<TestResponse> PublishAsync((string, string) user) =>
+        Task<TestHttpResponse> PublishAsync((string, string) user) =>
             api.SendAsync("POST", "/v1/topics/events/messages", new string('x', 200_000), "text/plain", user);
     }
 
@@ -48,9 +48,9 @@ public sealed class MultiTenancyTests
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
-        var admin = await CreateUserAsync(api, "root", "admin");
-        var writer = await CreateUserAsync(api, "shop", "write", admin);
+        var api = cluster.CreateApiClient(1);
+        var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
+        var writer = await CreateUserAndGetAuthHeaderAsync(api, "shop", "write", admin);
 
         Assert.Equal(HttpStatusCode.Forbidden, (await api.PutAsync(path, settings, writer)).Status);
         Assert.Equal(HttpStatusCode.Created, (await api.PutAsync(path, settings, admin)).Status);
@@ -63,8 +63,13 @@ public sealed class MultiTenancyTests
         var cancellation = TestContext.Current.CancellationToken;
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
-        await CreateUserAsync(api, "shop", "write", await CreateUserAsync(api, "root", "admin"));
+        var api = cluster.CreateApiClient(1);
+        await CreateUserAndGetAuthHeaderAsync(
+            api,
+            "shop",
+            "write",
+            await CreateUserAndGetAuthHeaderAsync(api, "root", "admin")
+        );
         await using var client = new OrdoClient(
             new OrdoClientOptions
             {
@@ -92,12 +97,12 @@ public sealed class MultiTenancyTests
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
-        var admin = await CreateUserAsync(api, "root", "admin");
+        var api = cluster.CreateApiClient(1);
+        var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
 
         var guesses = await Task.WhenAll(
             Enumerable
-                .Range(0, 4 * AuthenticationThrottle.BurstLimit)
+                .Range(0, 4 * AuthenticationThrottle.MaxFailureBurstPerAddress)
                 .Select(guess => api.PostAsync("/v1/sessions", ("Authorization", $"Bearer guess-{guess}")))
         );
 
@@ -120,20 +125,20 @@ public sealed class MultiTenancyTests
         // Two members form a quorum, but users can be created only after the third member has been seen.
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
         await Eventually.TrueAsync("only the first admin is missing", async () =>
-            (await cluster.CreateClient(1).GetAsync("/health/ready")).BodyText.Contains(
+            (await cluster.CreateApiClient(1).GetAsync("/health/ready")).BodyText.Contains(
                 "first admin",
                 StringComparison.Ordinal
             )
         );
         await cluster.StartMemberAsync(3);
         await Eventually.TrueAsync("the member is ready", async () =>
-            (await cluster.CreateClient(1).GetAsync("/health/ready")).Status == HttpStatusCode.OK
+            (await cluster.CreateApiClient(1).GetAsync("/health/ready")).Status == HttpStatusCode.OK
         );
 
         var users = await cluster
-            .CreateClient(1)
+            .CreateApiClient(1)
             .SendAsync("GET", "/v1/access", headers: ("Authorization", $"Bearer {token}"));
-        Assert.Equal("admin", (string?)users.Json["users"]![0]!["name"]);
+        Assert.Equal("admin", (string?)users.BodyJson["users"]![0]!["name"]);
     }
 
     [Fact]
@@ -147,7 +152,7 @@ public sealed class MultiTenancyTests
         await cluster.StartMemberAsync(1);
         using var http = new HttpClient
         {
-            BaseAddress = cluster.CreateClient(1).BaseAddress,
+            BaseAddress = cluster.CreateApiClient(1).BaseAddress,
             Timeout = Eventually.DefaultTimeout,
         };
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -159,7 +164,7 @@ public sealed class MultiTenancyTests
             {
                 Version = HttpVersion.Version20,
                 VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-                Content = new IncompleteMessageContent(abort.Token),
+                Content = new StalledGrpcMessageContent(abort.Token),
             })
             .Select(request => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, abort.Token))
             .ToList();
@@ -178,9 +183,9 @@ public sealed class MultiTenancyTests
             ConfigureOptions = options => options with { MemoryBytes = 256 * 1024 * 1024 },
         };
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
-        var admin = await CreateUserAsync(api, "root", "admin");
-        var (header, token) = await CreateUserAsync(api, "greedy", "read", admin);
+        var api = cluster.CreateApiClient(1);
+        var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
+        var (header, token) = await CreateUserAndGetAuthHeaderAsync(api, "greedy", "read", admin);
         const string path = "/v1/topics/events/messages";
         await api.SendAsync("POST", path, new string('\u0001', 500_000), "text/plain", admin);
         using var http = new HttpClient
@@ -219,11 +224,11 @@ public sealed class MultiTenancyTests
     }
 
     /// <summary>A gRPC message of 1,000,000 bytes whose last byte is never sent.</summary>
-    private sealed class IncompleteMessageContent : HttpContent
+    private sealed class StalledGrpcMessageContent : HttpContent
     {
         private readonly CancellationToken _cancellation;
 
-        public IncompleteMessageContent(CancellationToken cancellation)
+        public StalledGrpcMessageContent(CancellationToken cancellation)
         {
             _cancellation = cancellation;
             Headers.ContentType = new("application/grpc");

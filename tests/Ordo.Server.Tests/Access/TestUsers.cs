@@ -8,7 +8,7 @@ internal static class TestUsers
 {
     /// <summary>Creates a user with a permission on all names, and returns that user's authorization header.</summary>
     /// <remarks>It retries, because a new cluster cannot have users until its members have seen each other.</remarks>
-    public static async Task<(string, string)> CreateUserAsync(
+    public static async Task<(string, string)> CreateUserAndGetAuthHeaderAsync(
         TestApiClient api,
         string user,
         string permission,

@@ -11,7 +11,7 @@ public sealed class MetricsHistoryTests : IDisposable
     /// <summary>What the charts of a whole hour take, however much happened.</summary>
     public const int MaxResponseBytes = 30_000;
 
-    private readonly FakeTimeProvider _time = new();
+    private readonly FakeTimeProvider _timeProvider = new();
     private readonly Meter _meter = new("Ordo");
     private readonly Histogram<double> _requestDurationHistogram;
     private readonly MetricsHistory _history;
@@ -25,7 +25,7 @@ public sealed class MetricsHistoryTests : IDisposable
         _meter.CreateObservableCounter("ordo.ids", () => CreateMeasurements(_issuedIdCount));
         _meter.CreateObservableCounter("ordo.messages", () => CreateMeasurements(2 * _issuedIdCount));
         _meter.CreateObservableGauge("ordo.leader", () => CreateMeasurements(_leaderId));
-        _history = new MetricsHistory(_meter, _time);
+        _history = new MetricsHistory(_meter, _timeProvider);
     }
 
     public void Dispose()
@@ -43,11 +43,11 @@ public sealed class MetricsHistoryTests : IDisposable
             _requestDurationHistogram.Record(ms / 1000.0);
         }
 
-        AdvanceOneInterval();
+        AdvanceClockOneSampleInterval();
         _isMemberRunning = false;
-        AdvanceOneInterval();
+        AdvanceClockOneSampleInterval();
         (_isMemberRunning, _issuedIdCount, _leaderId) = (true, 51, 1);
-        AdvanceOneInterval();
+        AdvanceClockOneSampleInterval();
         var json = await GetHistoryJsonAsync();
         Assert.Equal("[5,0,0.1]", json["ids"]!.ToJsonString());
         Assert.Equal("[10,0,0.2]", json["messages"]!.ToJsonString());
@@ -64,7 +64,7 @@ public sealed class MetricsHistoryTests : IDisposable
         {
             _issuedIdCount += 100_000_000_000 + sample;
             _requestDurationHistogram.Record(123.456789);
-            AdvanceOneInterval();
+            AdvanceClockOneSampleInterval();
         }
 
         var json = await GetHistoryJsonAsync();
@@ -75,7 +75,7 @@ public sealed class MetricsHistoryTests : IDisposable
         Assert.InRange(json.ToJsonString().Length, 1000, MaxResponseBytes);
     }
 
-    private void AdvanceOneInterval() => _time.Advance(TimeSpan.FromSeconds(10));
+    private void AdvanceClockOneSampleInterval() => _timeProvider.Advance(TimeSpan.FromSeconds(10));
 
     private IEnumerable<Measurement<long>> CreateMeasurements(long value) => _isMemberRunning ? [new(value)] : [];
 
@@ -83,7 +83,7 @@ public sealed class MetricsHistoryTests : IDisposable
     {
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { Response = { Body = body } };
-        await _history.HandleAsync(context);
+        await _history.WriteHistoryResponseAsync(context);
         await context.Response.CompleteAsync();
         return JsonNode.Parse(body.ToArray())!;
     }

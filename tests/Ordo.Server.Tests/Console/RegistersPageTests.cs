@@ -56,7 +56,7 @@ public sealed class RegistersPageTests(ListeningMemberFixture member) : IClassFi
         var html = string.Join(
             '\n',
             (
-                await TestProcess.RunAsync(
+                await TestChildProcess.RunAsync(
                     folder.Path,
                     ChromiumPath,
                     [.. options, new Uri(_api.BaseAddress, path).ToString()]

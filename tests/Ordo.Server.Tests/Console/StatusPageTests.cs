@@ -97,7 +97,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(
             folder["phone.html"],
-            await CreatePhoneTestPageAsync(),
+            await CreatePhoneWidthTestHtmlAsync(),
             TestContext.Current.CancellationToken
         );
         string[] options =
@@ -108,7 +108,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
             "--virtual-time-budget=10000",
             "--dump-dom",
         ];
-        var result = await TestProcess.RunAsync(folder.Path, ChromiumPath, [.. options, folder["phone.html"]]);
+        var result = await TestChildProcess.RunAsync(folder.Path, ChromiumPath, [.. options, folder["phone.html"]]);
         Assert.EndsWith(
             "<title>overflowing: none</title>",
             Assert.Single(result.OutputLines, line => line.Contains("<title>", StringComparison.Ordinal)),
@@ -119,7 +119,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     /// <summary>
     /// The page 360 pixels wide, with the largest figures there are. Its title tells what is wider than its place.
     /// </summary>
-    private async Task<string> CreatePhoneTestPageAsync()
+    private async Task<string> CreatePhoneWidthTestHtmlAsync()
     {
         const string FakeFetchScript = """
             const members = [1, 2, 3].map(id => ({ id, role: 'unreachable', applied: 12345678901, address: '192.168.100.100:65535' }));
@@ -129,7 +129,10 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
             window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': series })[path] ?? { sequences } });
             """;
         var (page, style) = ((await _api.GetAsync("/")).BodyText, (await _api.GetAsync("/status.css")).BodyText);
-        var (script, charts) = (await GetInlinedScriptAsync("/status.js"), await GetInlinedScriptAsync("/charts.js"));
+        var (script, charts) = (
+            await GetScriptWithInlinedImportAsync("/status.js"),
+            await GetScriptWithInlinedImportAsync("/charts.js")
+        );
         page = page.Replace(
                 """<link rel="stylesheet" href="status.css">""",
                 $"<style>{style}</style>",
@@ -162,7 +165,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     }
 
     /// <summary>Returns a script that imports api.js from a data URL, because the test page is a local file.</summary>
-    private async Task<string> GetInlinedScriptAsync(string path)
+    private async Task<string> GetScriptWithInlinedImportAsync(string path)
     {
         var module = Convert.ToBase64String(Encoding.UTF8.GetBytes((await _api.GetAsync("/api.js")).BodyText));
         var script = (await _api.GetAsync(path)).BodyText;

@@ -9,15 +9,15 @@ namespace Ordo.Server.Tests.Embedded;
 /// <summary>Programs of the generic host with a member inside, below one directory.</summary>
 internal sealed class EmbeddedHostHarness : IAsyncDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _temporaryFolder = new();
     private readonly List<IHost> _hosts = [];
 
     /// <summary>The content root of a program.</summary>
     public string GetContentRoot(int hostNumber = 1) =>
-        Directory.CreateDirectory(_directory[$"program-{hostNumber}"]).FullName;
+        Directory.CreateDirectory(_temporaryFolder[$"program-{hostNumber}"]).FullName;
 
     /// <summary>A program that is not started.</summary>
-    public IHost Build(
+    public IHost BuildHost(
         Dictionary<string, string?>? configuration = null,
         Action<OrdoMemberOptions>? configure = null,
         int hostNumber = 1,
@@ -36,19 +36,19 @@ internal sealed class EmbeddedHostHarness : IAsyncDisposable
     }
 
     /// <summary>A program that runs.</summary>
-    public async Task<IHost> StartAsync(
+    public async Task<IHost> StartHostAsync(
         Dictionary<string, string?>? configuration = null,
         Action<OrdoMemberOptions>? configure = null,
         int hostNumber = 1,
         Action<IServiceCollection>? configureServices = null
     )
     {
-        var host = Build(configuration, configure, hostNumber, configureServices);
+        var host = BuildHost(configuration, configure, hostNumber, configureServices);
         await host.StartAsync(TestContext.Current.CancellationToken);
         return host;
     }
 
-    public static IOrdoClient GetClient(IHost host) => host.Services.GetRequiredService<IOrdoClient>();
+    public static IOrdoClient GetOrdoClient(IHost host) => host.Services.GetRequiredService<IOrdoClient>();
 
     public async ValueTask DisposeAsync()
     {
@@ -57,6 +57,6 @@ internal sealed class EmbeddedHostHarness : IAsyncDisposable
             await ((IAsyncDisposable)host).DisposeAsync();
         }
 
-        _directory.Dispose();
+        _temporaryFolder.Dispose();
     }
 }

@@ -16,67 +16,79 @@ namespace Ordo.Server.Tests.Embedded;
 /// </summary>
 public sealed class EmbeddedMemberTests : IAsyncDisposable
 {
-    private readonly EmbeddedHostHarness _hostHarness = new();
+    private readonly EmbeddedHostHarness _embeddedHostHarness = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Issues_ids_with_default_settings_and_continues_after_a_restart()
     {
-        var host = await _hostHarness.StartAsync();
-        var orders = EmbeddedHostHarness.GetClient(host).GetSequence("orders");
-        Assert.Equal(1, await orders.NextAsync(Cancellation));
-        Assert.Equal(new IdRange(2, 4), await orders.NextAsync(3, Cancellation));
-        var keyedIds = await orders.NextAsync(2, "order-1", Cancellation);
+        var host = await _embeddedHostHarness.StartHostAsync();
+        var orders = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync(TestCancellationToken));
+        Assert.Equal(new IdRange(2, 4), await orders.NextAsync(3, TestCancellationToken));
+        var keyedIds = await orders.NextAsync(2, "order-1", TestCancellationToken);
         Assert.Equal((5, 6, false), (keyedIds.First, keyedIds.Last, keyedIds.IsReplayed));
         Assert.NotNull(keyedIds.KeyExpiresAt);
-        await host.StopAsync(Cancellation);
+        await host.StopAsync(TestCancellationToken);
         Assert.Contains(
             "stopping",
             (
-                await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await orders.NextAsync(Cancellation))
+                await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
+                    await orders.NextAsync(TestCancellationToken)
+                )
             ).Message,
             StringComparison.Ordinal
         );
         host.Dispose();
 
-        var restartedOrders = EmbeddedHostHarness.GetClient(await _hostHarness.StartAsync()).GetSequence("orders");
-        Assert.Equal(keyedIds with { IsReplayed = true }, await restartedOrders.NextAsync(2, "order-1", Cancellation));
-        Assert.Equal(7, await restartedOrders.NextAsync(Cancellation));
-        Assert.True(Directory.Exists(Path.Combine(_hostHarness.GetContentRoot(), "ordo-data", "member-1")));
+        var restartedOrders = EmbeddedHostHarness
+            .GetOrdoClient(await _embeddedHostHarness.StartHostAsync())
+            .GetSequence("orders");
+        Assert.Equal(
+            keyedIds with
+            {
+                IsReplayed = true,
+            },
+            await restartedOrders.NextAsync(2, "order-1", TestCancellationToken)
+        );
+        Assert.Equal(7, await restartedOrders.NextAsync(TestCancellationToken));
+        Assert.True(Directory.Exists(Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1")));
     }
 
     [Fact]
     public async Task Sequence_and_cluster_operations_work_in_process()
     {
-        var client = EmbeddedHostHarness.GetClient(await _hostHarness.StartAsync());
+        var client = EmbeddedHostHarness.GetOrdoClient(await _embeddedHostHarness.StartHostAsync());
         var tickets = client.GetSequence("tickets", mustExist: true);
         Assert.Equal(
             OrdoErrorCode.SequenceNotFound,
             (
-                await Assert.ThrowsAsync<OrdoRejectedException>(async () => await tickets.NextAsync(Cancellation))
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await tickets.NextAsync(TestCancellationToken)
+                )
             ).ErrorCode
         );
-        Assert.Null(await tickets.GetAsync(cancellationToken: Cancellation));
-        var created = await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), Cancellation);
+        Assert.Null(await tickets.GetAsync(cancellationToken: TestCancellationToken));
+        var created = await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken);
         Assert.Equal(new SequenceInfo("tickets", 100, 10, 90, TimeSpan.FromHours(1)), created);
-        Assert.Equal(created, await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), Cancellation));
+        Assert.Equal(created, await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken));
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    tickets.CreateAsync(cancellationToken: Cancellation)
+                    tickets.CreateAsync(cancellationToken: TestCancellationToken)
                 )
             ).ErrorCode
         );
 
-        var ids = await tickets.NextAsync(3, "k", Cancellation);
+        var ids = await tickets.NextAsync(3, "k", TestCancellationToken);
         Assert.Equal([100L, 110, 120], ids);
         Assert.Equal(
             OrdoErrorCode.IdempotencyKeyReused,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await tickets.NextAsync(2, "k", Cancellation)
+                    await tickets.NextAsync(2, "k", TestCancellationToken)
                 )
             ).ErrorCode
         );
@@ -85,37 +97,37 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             {
                 IsReplayed = true,
             },
-            await tickets.GetByIdempotencyKeyAsync("k", cancellationToken: Cancellation)
+            await tickets.GetByIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken)
         );
-        Assert.Null(await tickets.GetByIdempotencyKeyAsync("other", cancellationToken: Cancellation));
-        Assert.Equal(created with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, Cancellation));
+        Assert.Null(await tickets.GetByIdempotencyKeyAsync("other", cancellationToken: TestCancellationToken));
+        Assert.Equal(created with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, TestCancellationToken));
 
         var changed = created with { LastId = 120, KeyRetention = TimeSpan.FromDays(30) };
-        Assert.Equal(changed, await tickets.SetKeyRetentionAsync(TimeSpan.FromDays(30), Cancellation));
+        Assert.Equal(changed, await tickets.SetKeyRetentionAsync(TimeSpan.FromDays(30), TestCancellationToken));
         Assert.Equal(
             OrdoErrorCode.SequenceNotFound,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    client.GetSequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), Cancellation)
+                    client.GetSequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), TestCancellationToken)
                 )
             ).ErrorCode
         );
 
-        await client.GetSequence("a").NextAsync(Cancellation);
+        await client.GetSequence("a").NextAsync(TestCancellationToken);
         Assert.Equal(["a", "tickets"], await ListSequenceNamesAsync(client));
-        Assert.True(await tickets.RemoveAsync(Cancellation));
-        Assert.False(await tickets.RemoveAsync(Cancellation));
+        Assert.True(await tickets.RemoveAsync(TestCancellationToken));
+        Assert.False(await tickets.RemoveAsync(TestCancellationToken));
         Assert.Equal(
             OrdoErrorCode.SequenceRemoved,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await client.GetSequence("tickets").NextAsync(Cancellation)
+                    await client.GetSequence("tickets").NextAsync(TestCancellationToken)
                 )
             ).ErrorCode
         );
         Assert.Equal(["a"], await ListSequenceNamesAsync(client));
 
-        var cluster = await client.DescribeClusterAsync(Cancellation);
+        var cluster = await client.DescribeClusterAsync(TestCancellationToken);
         Assert.Equal((1, 1), (cluster.LeaderId, cluster.RespondingMemberId));
         Assert.NotNull(cluster.Id);
         Assert.Equal("", Assert.Single(cluster.Members).Address);
@@ -124,11 +136,11 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Listing_sequences_returns_all_pages()
     {
-        var client = EmbeddedHostHarness.GetClient(await _hostHarness.StartAsync());
+        var client = EmbeddedHostHarness.GetOrdoClient(await _embeddedHostHarness.StartHostAsync());
         await Task.WhenAll(
             Enumerable
                 .Range(0, 2001)
-                .Select(i => client.GetSequence($"s{i:d4}").CreateAsync(cancellationToken: Cancellation))
+                .Select(i => client.GetSequence($"s{i:d4}").CreateAsync(cancellationToken: TestCancellationToken))
         );
         var names = await ListSequenceNamesAsync(client);
         Assert.Equal(Enumerable.Range(0, 2001).Select(i => $"s{i:d4}"), names);
@@ -137,29 +149,29 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Starts_before_and_stops_after_other_hosted_services()
     {
-        var worker = new StartStopIdWorker();
-        var host = await _hostHarness.StartAsync(configureServices: services =>
+        var worker = new AllocateIdOnStartAndStopService();
+        var host = await _embeddedHostHarness.StartHostAsync(configureServices: services =>
             services.AddHostedService(provider => worker.WithClient(provider.GetRequiredService<IOrdoClient>()))
         );
-        await host.StopAsync(Cancellation);
-        Assert.Equal([1, 2], worker.Ids);
+        await host.StopAsync(TestCancellationToken);
+        Assert.Equal([1, 2], worker.AllocatedIds);
     }
 
     [Fact]
     public async Task Configured_API_port_serves_HTTP_until_the_host_stops()
     {
-        var port = FreePorts.AllocateTcp();
-        var host = await _hostHarness.StartAsync(configure: options => options.ApiPort = port);
+        var port = TestPortAllocator.AllocateTcp();
+        var host = await _embeddedHostHarness.StartHostAsync(configure: options => options.ApiPort = port);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
         var api = new TestApiClient(http);
-        Assert.Equal(1, (int)(await api.PostAsync("/v1/sequences/orders/next")).Json["first"]!);
-        var client = EmbeddedHostHarness.GetClient(host);
-        Assert.Equal(2, await client.GetSequence("orders").NextAsync(Cancellation));
+        Assert.Equal(1, (int)(await api.PostAsync("/v1/sequences/orders/next")).BodyJson["first"]!);
+        var client = EmbeddedHostHarness.GetOrdoClient(host);
+        Assert.Equal(2, await client.GetSequence("orders").NextAsync(TestCancellationToken));
         Assert.Equal(
             $"127.0.0.1:{port}",
-            Assert.Single((await client.DescribeClusterAsync(Cancellation)).Members).Address
+            Assert.Single((await client.DescribeClusterAsync(TestCancellationToken)).Members).Address
         );
-        await host.StopAsync(Cancellation);
+        await host.StopAsync(TestCancellationToken);
         Assert.DoesNotContain(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners(), listener =>
             listener.Port == port
         );
@@ -172,55 +184,67 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var hosts = new List<IHost>();
         for (var id = 1; id <= 3; id++)
         {
-            hosts.Add(await _hostHarness.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id));
+            hosts.Add(
+                await _embeddedHostHarness.StartHostAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id)
+            );
         }
 
         for (var id = 1; id <= 3; id++)
         {
             Assert.Equal(
                 id,
-                await EmbeddedHostHarness.GetClient(hosts[id - 1]).GetSequence("orders").NextAsync(Cancellation)
+                await EmbeddedHostHarness
+                    .GetOrdoClient(hosts[id - 1])
+                    .GetSequence("orders")
+                    .NextAsync(TestCancellationToken)
             );
         }
 
-        var leader = (await EmbeddedHostHarness.GetClient(hosts[0]).DescribeClusterAsync(Cancellation)).LeaderId!.Value;
-        await hosts[leader - 1].StopAsync(Cancellation);
+        var leader = (await EmbeddedHostHarness.GetOrdoClient(hosts[0]).DescribeClusterAsync(TestCancellationToken))
+            .LeaderId!
+            .Value;
+        await hosts[leader - 1].StopAsync(TestCancellationToken);
         var survivors = hosts.Where((_, index) => index != leader - 1).ToList();
         Assert.Equal(
             4,
-            await EmbeddedHostHarness.GetClient(survivors[0]).GetSequence("orders").NextAsync(Cancellation)
+            await EmbeddedHostHarness.GetOrdoClient(survivors[0]).GetSequence("orders").NextAsync(TestCancellationToken)
         );
         Assert.Equal(
             5,
-            await EmbeddedHostHarness.GetClient(survivors[1]).GetSequence("orders").NextAsync(Cancellation)
+            await EmbeddedHostHarness.GetOrdoClient(survivors[1]).GetSequence("orders").NextAsync(TestCancellationToken)
         );
     }
 
     [Fact]
     public async Task Embedded_cluster_serves_remote_clients_through_its_only_API_port()
     {
-        var (settings, port) = (CreateClusterSettings(3), FreePorts.AllocateTcp());
+        var (settings, port) = (CreateClusterSettings(3), TestPortAllocator.AllocateTcp());
         settings["Ordo:cluster:members:2:apiPort"] = $"{port}";
         for (var id = 1; id <= 3; id++)
         {
-            await _hostHarness.StartAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id);
+            await _embeddedHostHarness.StartHostAsync(new(settings) { ["Ordo:member"] = $"{id}" }, hostNumber: id);
         }
 
         await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = [$"127.0.0.1:{port}"] });
-        Assert.Equal(1, await client.GetSequence("orders").NextAsync(Cancellation));
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync(TestCancellationToken));
         Assert.Equal(
             ["", "", $"127.0.0.1:{port}"],
-            (await client.DescribeClusterAsync(Cancellation)).Members.Select(member => member.Address)
+            (await client.DescribeClusterAsync(TestCancellationToken)).Members.Select(member => member.Address)
         );
     }
 
     [Fact]
     public async Task Port_in_use_fails_startup_and_releases_the_data_directory()
     {
-        var port = FreePorts.AllocateTcp();
-        await _hostHarness.StartAsync(configure: options => options.ApiPort = port);
-        var conflictingHost = _hostHarness.Build(configure: options => options.ApiPort = port, hostNumber: 2);
-        var failure = await Assert.ThrowsAsync<ServerStartException>(() => conflictingHost.StartAsync(Cancellation));
+        var port = TestPortAllocator.AllocateTcp();
+        await _embeddedHostHarness.StartHostAsync(configure: options => options.ApiPort = port);
+        var conflictingHost = _embeddedHostHarness.BuildHost(
+            configure: options => options.ApiPort = port,
+            hostNumber: 2
+        );
+        var failure = await Assert.ThrowsAsync<ServerStartException>(() =>
+            conflictingHost.StartAsync(TestCancellationToken)
+        );
         Assert.Equal(
             $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another apiPort in its configuration.",
             failure.Message
@@ -229,9 +253,9 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.Equal(
             1,
             await EmbeddedHostHarness
-                .GetClient(await _hostHarness.StartAsync(hostNumber: 2))
+                .GetOrdoClient(await _embeddedHostHarness.StartHostAsync(hostNumber: 2))
                 .GetSequence("orders")
-                .NextAsync(Cancellation)
+                .NextAsync(TestCancellationToken)
         );
     }
 
@@ -239,16 +263,16 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Health_check_reports_whether_the_member_can_serve_requests()
     {
         // Alone it leads at once: the time-outs only bound how long a barrier may take on a busy machine.
-        var singleMemberHost = await _hostHarness.StartAsync(
+        var singleMemberHost = await _embeddedHostHarness.StartHostAsync(
             new() { ["Ordo:election:timeoutMinMs"] = "5000", ["Ordo:election:timeoutMaxMs"] = "10000" },
             configureServices: services => services.AddHealthChecks().AddOrdoMember()
         );
         var health = singleMemberHost.Services.GetRequiredService<HealthCheckService>();
-        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(Cancellation)).Status);
-        await singleMemberHost.StopAsync(Cancellation);
-        Assert.Equal(HealthStatus.Unhealthy, (await health.CheckHealthAsync(Cancellation)).Status);
+        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync(TestCancellationToken)).Status);
+        await singleMemberHost.StopAsync(TestCancellationToken);
+        Assert.Equal(HealthStatus.Unhealthy, (await health.CheckHealthAsync(TestCancellationToken)).Status);
 
-        var hostWithoutQuorum = await _hostHarness.StartAsync(
+        var hostWithoutQuorum = await _embeddedHostHarness.StartHostAsync(
             new(CreateClusterSettings(3)) { ["Ordo:member"] = "1" },
             hostNumber: 2,
             configureServices: services =>
@@ -256,7 +280,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         );
         var report = await hostWithoutQuorum
             .Services.GetRequiredService<HealthCheckService>()
-            .CheckHealthAsync(Cancellation);
+            .CheckHealthAsync(TestCancellationToken);
         Assert.Equal(HealthStatus.Degraded, report.Status);
         Assert.StartsWith(
             "The cluster is being formed",
@@ -269,7 +293,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Fatal_member_error_stops_the_host_with_one_critical_log_line()
     {
         var (disk, log) = (new MemoryDisk(), new FakeLoggerProvider());
-        var host = await _hostHarness.StartAsync(configureServices: services =>
+        var host = await _embeddedHostHarness.StartHostAsync(configureServices: services =>
         {
             services.AddSingleton<MemberHostOpener>(
                 (options, loggers) => MemberHost.Open(MemberHostFactory.ToHostOptions(options), loggers, disk)
@@ -278,34 +302,36 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         });
         var stopping = new TaskCompletionSource();
         host.Services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping.Register(stopping.SetResult);
-        var orders = EmbeddedHostHarness.GetClient(host).GetSequence("orders");
-        Assert.Equal(1, await orders.NextAsync(Cancellation));
+        var orders = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders");
+        Assert.Equal(1, await orders.NextAsync(TestCancellationToken));
         var exitCode = Environment.ExitCode;
         disk.InjectFlushFailure();
 
         // Whether its own flush failed, or one of the member's before it, is a race: its outcome is unknown then, or
         // nothing was done.
-        var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () => await orders.NextAsync(Cancellation));
+        var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
+            await orders.NextAsync(TestCancellationToken)
+        );
         Assert.True(failure is OrdoOutcomeUnknownException or OrdoUnavailableException, $"{failure}");
-        await stopping.Task.WaitAsync(Cancellation);
+        await stopping.Task.WaitAsync(TestCancellationToken);
         var line = Assert.Single(log.GetEntries(), line => line.Level == LogLevel.Critical).Text;
         Assert.Matches("^Member 1 cannot go on, and the program stops with it: .*Injected: the flush.*$", line);
         Assert.Equal(1, Environment.ExitCode);
         Environment.ExitCode = exitCode;
-        await host.StopAsync(Cancellation);
+        await host.StopAsync(TestCancellationToken);
     }
 
     [Fact]
     public async Task Warns_on_an_empty_data_directory_but_not_on_restart()
     {
-        var directory = Path.Combine(_hostHarness.GetContentRoot(), "ordo-data", "member-1");
+        var directory = Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1");
         Assert.Equal(
             [
                 $"{directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give Ordo:data the directory that was used before.",
             ],
-            await RunAndGetWarningsAsync()
+            await RunHostAndGetWarningsAsync()
         );
-        Assert.Empty(await RunAndGetWarningsAsync());
+        Assert.Empty(await RunHostAndGetWarningsAsync());
     }
 
     [Fact]
@@ -313,11 +339,11 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     {
         Assert.EndsWith(
             "To form a new cluster instead, start every member once with Ordo:bootstrap. If it had a directory, give it that one.",
-            Assert.Single(await RunAndGetWarningsAsync(options => options.Bootstrap = false)),
+            Assert.Single(await RunHostAndGetWarningsAsync(options => options.Bootstrap = false)),
             StringComparison.Ordinal
         );
         var mismatchError = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _hostHarness.StartAsync(configure: options =>
+            _embeddedHostHarness.StartHostAsync(configure: options =>
                 (options.MemberId, options.DataDirectory) = (2, "ordo-data/member-1")
             )
         );
@@ -331,12 +357,12 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Unusable_data_directory_fails_startup_with_a_one_line_error()
     {
-        await _hostHarness.StartAsync();
-        var lockError = await Assert.ThrowsAsync<ServerStartException>(() => _hostHarness.StartAsync());
+        await _embeddedHostHarness.StartHostAsync();
+        var lockError = await Assert.ThrowsAsync<ServerStartException>(() => _embeddedHostHarness.StartHostAsync());
         Assert.DoesNotContain('\n', lockError.Message);
 
         var corruptionError = await Assert.ThrowsAsync<ServerStartException>(() =>
-            _hostHarness.StartAsync(
+            _embeddedHostHarness.StartHostAsync(
                 configure: options => (options.MemberId, options.DataDirectory) = (2, "ordo-data/other"),
                 configureServices: services => services.AddSingleton<MemberHostOpener>(ThrowCorruptionError)
             )
@@ -357,34 +383,34 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Before_startup_id_requests_wait_and_cluster_status_is_unavailable()
     {
-        var unstartedHost = _hostHarness.Build(hostNumber: 2);
+        var unstartedHost = _embeddedHostHarness.BuildHost(hostNumber: 2);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            EmbeddedHostHarness.GetClient(unstartedHost).DescribeClusterAsync(Cancellation)
+            EmbeddedHostHarness.GetOrdoClient(unstartedHost).DescribeClusterAsync(TestCancellationToken)
         );
 
-        var host = _hostHarness.Build();
-        var first = EmbeddedHostHarness.GetClient(host).GetSequence("orders").NextAsync(Cancellation);
-        await host.StartAsync(Cancellation);
+        var host = _embeddedHostHarness.BuildHost();
+        var first = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextAsync(TestCancellationToken);
+        await host.StartAsync(TestCancellationToken);
         Assert.Equal(1, await first);
     }
 
-    public ValueTask DisposeAsync() => _hostHarness.DisposeAsync();
+    public ValueTask DisposeAsync() => _embeddedHostHarness.DisposeAsync();
 
     /// <summary>The warnings of a program that starts and ends.</summary>
-    private async Task<List<string>> RunAndGetWarningsAsync(Action<OrdoMemberOptions>? configure = null)
+    private async Task<List<string>> RunHostAndGetWarningsAsync(Action<OrdoMemberOptions>? configure = null)
     {
         var log = new FakeLoggerProvider();
-        using var host = await _hostHarness.StartAsync(configure: configure, configureServices: services =>
+        using var host = await _embeddedHostHarness.StartHostAsync(configure: configure, configureServices: services =>
             services.AddLogging(logging => logging.AddProvider(log))
         );
-        await host.StopAsync(Cancellation);
+        await host.StopAsync(TestCancellationToken);
         return [.. log.GetEntries().Where(line => line.Level >= LogLevel.Warning).Select(line => line.Text)];
     }
 
     private static async Task<List<string>> ListSequenceNamesAsync(IOrdoClient client)
     {
         var names = new List<string>();
-        await foreach (var sequence in client.ListSequencesAsync(cancellationToken: Cancellation))
+        await foreach (var sequence in client.ListSequencesAsync(cancellationToken: TestCancellationToken))
         {
             names.Add(sequence.Name);
         }
@@ -405,30 +431,30 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         {
             settings[$"Ordo:cluster:members:{index}:id"] = $"{index + 1}";
             settings[$"Ordo:cluster:members:{index}:address"] = "127.0.0.1";
-            settings[$"Ordo:cluster:members:{index}:peerPort"] = $"{FreePorts.AllocateTcp()}";
+            settings[$"Ordo:cluster:members:{index}:peerPort"] = $"{TestPortAllocator.AllocateTcp()}";
         }
 
         return settings;
     }
 
     /// <summary>Takes an id in its first moment and one in its last.</summary>
-    private sealed class StartStopIdWorker : IHostedService
+    private sealed class AllocateIdOnStartAndStopService : IHostedService
     {
         private ISequence? _sequence;
 
-        public List<long> Ids { get; } = [];
+        public List<long> AllocatedIds { get; } = [];
 
-        public StartStopIdWorker WithClient(IOrdoClient client)
+        public AllocateIdOnStartAndStopService WithClient(IOrdoClient client)
         {
             _sequence = client.GetSequence("orders");
             return this;
         }
 
         public async Task StartAsync(CancellationToken cancellationToken) =>
-            Ids.Add(await _sequence!.NextAsync(cancellationToken));
+            AllocatedIds.Add(await _sequence!.NextAsync(cancellationToken));
 
         public async Task StopAsync(CancellationToken cancellationToken) =>
-            Ids.Add(await _sequence!.NextAsync(cancellationToken));
+            AllocatedIds.Add(await _sequence!.NextAsync(cancellationToken));
     }
 
     private sealed class FakeLoggerProvider : ILoggerProvider, ILogger

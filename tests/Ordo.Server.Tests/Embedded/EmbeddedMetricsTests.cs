@@ -11,11 +11,11 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
 {
     private const int UniqueMemberId = 201; // No other test has it: a listener hears the members of all tests that run beside.
 
-    private readonly EmbeddedHostHarness _hostHarness = new();
+    private readonly EmbeddedHostHarness _embeddedHostHarness = new();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    public ValueTask DisposeAsync() => _hostHarness.DisposeAsync();
+    public ValueTask DisposeAsync() => _embeddedHostHarness.DisposeAsync();
 
     [Fact]
     public async Task Host_OpenTelemetry_collects_member_metrics_by_meter_name()
@@ -23,8 +23,8 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
         var exporter = new FakeMetricExporter();
         using var reader = new BaseExportingMetricReader(exporter);
         using var meterProvider = Sdk.CreateMeterProviderBuilder().AddMeter("Ordo").AddReader(reader).Build();
-        var host = await _hostHarness.StartAsync(configure: options => options.MemberId = UniqueMemberId);
-        await EmbeddedHostHarness.GetClient(host).GetSequence("orders").NextAsync(3, Cancellation);
+        var host = await _embeddedHostHarness.StartHostAsync(configure: options => options.MemberId = UniqueMemberId);
+        await EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextAsync(3, TestCancellationToken);
         meterProvider.ForceFlush();
         Assert.Equal(3, exporter.LastValues["ordo.ids"]);
         Assert.Equal(1, exporter.LastValues["ordo.running"]);
@@ -57,9 +57,14 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
         );
         listener.Start();
         var orders = EmbeddedHostHarness
-            .GetClient(await _hostHarness.StartAsync(configure: options => options.MemberId = UniqueMemberId))
+            .GetOrdoClient(
+                await _embeddedHostHarness.StartHostAsync(configure: options => options.MemberId = UniqueMemberId)
+            )
             .GetSequence("orders");
-        Assert.Equal((1, 2), (await orders.NextAsync(Cancellation), await orders.NextAsync(Cancellation)));
+        Assert.Equal(
+            (1, 2),
+            (await orders.NextAsync(TestCancellationToken), await orders.NextAsync(TestCancellationToken))
+        );
         Assert.True(measurementCount > 1);
     }
 

@@ -12,12 +12,12 @@ public sealed class EmbeddedOptionsLoaderTests
     [Fact]
     public void Empty_configuration_yields_a_single_member_without_ports()
     {
-        var options = LoadAndValidate();
+        var options = LoadAndValidateOptions();
         Assert.Equal(
             (1, true, "/app/ordo-data/member-1"),
             (options.MemberId, options.Bootstrap, options.DataDirectory)
         );
-        Assert.Equal((0, 0), (options.Self.ApiPort, options.Self.PeerPort));
+        Assert.Equal((0, 0), (options.SelfMemberEntry.ApiPort, options.SelfMemberEntry.PeerPort));
         Assert.Equal(
             new OrdoMemberOptions
             {
@@ -25,7 +25,7 @@ public sealed class EmbeddedOptionsLoaderTests
                 Members = options.Members,
                 DataDirectory = options.DataDirectory,
                 Bootstrap = true,
-                SettingPrefix = "Ordo:",
+                SettingNamePrefixInMessages = "Ordo:",
             },
             options
         );
@@ -34,14 +34,14 @@ public sealed class EmbeddedOptionsLoaderTests
     [Fact]
     public void Loader_defaults_match_the_option_defaults()
     {
-        var (loaded, defaults) = (EmbeddedOptionsLoader.Read(CreateSection()), new OrdoMemberOptions());
+        var (loaded, defaults) = (EmbeddedOptionsLoader.Read(CreateOrdoConfigSection()), new OrdoMemberOptions());
         Assert.Equivalent(defaults, loaded, strict: true);
     }
 
     [Fact]
     public void Binds_every_setting_to_its_option()
     {
-        var section = CreateSection(
+        var section = CreateOrdoConfigSection(
             ("data", "elsewhere"),
             ("bootstrap", "false"),
             ("apiPort", "8080"),
@@ -68,7 +68,7 @@ public sealed class EmbeddedOptionsLoaderTests
                 Bootstrap = false,
                 ApiPort = 8080,
                 Timeout = TimeSpan.FromSeconds(3),
-                SettingPrefix = "Ordo:",
+                SettingNamePrefixInMessages = "Ordo:",
                 ListenAddress = "*",
                 ElectionTimeoutMin = TimeSpan.FromMilliseconds(100),
                 ElectionTimeoutMax = TimeSpan.FromMilliseconds(200),
@@ -82,13 +82,13 @@ public sealed class EmbeddedOptionsLoaderTests
             },
             options
         );
-        Assert.Equal(8080, options.Self.ApiPort);
+        Assert.Equal(8080, options.SelfMemberEntry.ApiPort);
     }
 
     [Fact]
     public void Members_get_distinct_peer_ports_and_an_API_port_only_if_configured()
     {
-        var options = LoadAndValidate(
+        var options = LoadAndValidateOptions(
             ("member", "2"),
             ("cluster", ""),
             ("cluster:members:0", ""),
@@ -114,7 +114,7 @@ public sealed class EmbeddedOptionsLoaderTests
     {
         Assert.Equal(
             1,
-            LoadAndValidate(
+            LoadAndValidateOptions(
                 ("Endpoints:0", "localhost:7410"),
                 ("ClusterId", "x"),
                 ("ConnectTimeout", "1"),
@@ -149,7 +149,7 @@ public sealed class EmbeddedOptionsLoaderTests
     [InlineData("datta", "x", "Ordo:datta is 'x'; allowed: only the keys cluster:members, member, data,")]
     public void Invalid_value_is_reported_with_its_key_and_the_allowed_values(string key, string value, string expected)
     {
-        var exception = Assert.Throws<ConfigurationException>(() => LoadAndValidate((key, value)));
+        var exception = Assert.Throws<ConfigurationException>(() => LoadAndValidateOptions((key, value)));
         Assert.StartsWith(expected, exception.Message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', exception.Message);
     }
@@ -185,7 +185,9 @@ public sealed class EmbeddedOptionsLoaderTests
         );
         Assert.Equal(
             2,
-            EmbeddedOptionsLoader.ValidateAndApplyDefaults(new OrdoMemberOptions { MemberId = 2 }, ContentRoot).Self.Id
+            EmbeddedOptionsLoader
+                .ValidateAndApplyDefaults(new OrdoMemberOptions { MemberId = 2 }, ContentRoot)
+                .SelfMemberEntry.Id
         );
 
         static List<ClusterFileMember> CreateTwoMembers() =>
@@ -199,10 +201,13 @@ public sealed class EmbeddedOptionsLoaderTests
                 .Message;
     }
 
-    private static OrdoMemberOptions LoadAndValidate(params (string Key, string? Value)[] values) =>
-        EmbeddedOptionsLoader.ValidateAndApplyDefaults(EmbeddedOptionsLoader.Read(CreateSection(values)), ContentRoot);
+    private static OrdoMemberOptions LoadAndValidateOptions(params (string Key, string? Value)[] values) =>
+        EmbeddedOptionsLoader.ValidateAndApplyDefaults(
+            EmbeddedOptionsLoader.Read(CreateOrdoConfigSection(values)),
+            ContentRoot
+        );
 
-    private static IConfigurationSection CreateSection(params (string Key, string? Value)[] values) =>
+    private static IConfigurationSection CreateOrdoConfigSection(params (string Key, string? Value)[] values) =>
         new ConfigurationBuilder()
             .AddInMemoryCollection(values.Select(value => KeyValuePair.Create($"Ordo:{value.Key}", value.Value)))
             .Build()

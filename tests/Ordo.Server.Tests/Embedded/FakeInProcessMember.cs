@@ -10,17 +10,17 @@ namespace Ordo.Server.Tests.Embedded;
 /// </summary>
 internal sealed class FakeInProcessMember : IInProcessMember
 {
-    private readonly Queue<Task<CommandOutcome>> _outcomes = [];
+    private readonly Queue<Task<CommandOutcome>> _queuedCommandOutcomes = [];
 
     public int Id => 1;
 
-    public bool CanRetry { get; set; } = true;
+    public bool CanRetryCalls { get; set; } = true;
 
     /// <summary>What it was asked.</summary>
     public List<Command> SubmittedCommands { get; } = [];
 
     public void EnqueueSuccess(long id) =>
-        Enqueue(
+        EnqueueOutcome(
             new CommandOutcome(
                 new CommandResult
                 {
@@ -34,26 +34,26 @@ internal sealed class FakeInProcessMember : IInProcessMember
         );
 
     public void EnqueueRejection(CommandStatus status) =>
-        Enqueue(new CommandOutcome(CommandResult.FromStatus(status), null));
+        EnqueueOutcome(new CommandOutcome(CommandResult.FromStatus(status), null));
 
     public void EnqueueUnavailable(string reason) =>
-        Enqueue(new CommandOutcome(default, new Failure(FailureKind.Unavailable, reason)));
+        EnqueueOutcome(new CommandOutcome(default, new Failure(FailureKind.Unavailable, reason)));
 
     public void EnqueueOutcomeUnknown(string reason) =>
-        Enqueue(new CommandOutcome(default, new Failure(FailureKind.OutcomeUnknown, reason)));
+        EnqueueOutcome(new CommandOutcome(default, new Failure(FailureKind.OutcomeUnknown, reason)));
 
     /// <summary>The next call is answered when the test says so.</summary>
-    public TaskCompletionSource<CommandOutcome> EnqueuePending()
+    public TaskCompletionSource<CommandOutcome> EnqueuePendingOutcome()
     {
         var completion = new TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _outcomes.Enqueue(completion.Task);
+        _queuedCommandOutcomes.Enqueue(completion.Task);
         return completion;
     }
 
     public Task<CommandOutcome> SubmitAsync(Command command, TimeSpan deadline)
     {
         SubmittedCommands.Add(command);
-        return _outcomes.Dequeue();
+        return _queuedCommandOutcomes.Dequeue();
     }
 
     public bool HasStopped => false;
@@ -74,5 +74,5 @@ internal sealed class FakeInProcessMember : IInProcessMember
 
     public Task<ClusterStatus?> GetClusterStatusAsync() => Task.FromResult<ClusterStatus?>(null);
 
-    private void Enqueue(CommandOutcome outcome) => _outcomes.Enqueue(Task.FromResult(outcome));
+    private void EnqueueOutcome(CommandOutcome outcome) => _queuedCommandOutcomes.Enqueue(Task.FromResult(outcome));
 }

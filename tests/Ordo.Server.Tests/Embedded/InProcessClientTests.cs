@@ -9,24 +9,28 @@ namespace Ordo.Server.Tests.Embedded;
 /// <summary>How the client in the member's process ends a call, whatever the member says.</summary>
 public sealed class InProcessClientTests : IAsyncDisposable
 {
-    private readonly FakeInProcessMember _member = new();
+    private readonly FakeInProcessMember _fakeMember = new();
     private readonly ManualTimeProvider _clock = new();
-    private readonly CancellationTokenSource _cancellation = new();
-    private TimeSpan _timeout = TimeSpan.FromHours(1);
+    private readonly CancellationTokenSource _cancellationSource = new();
+    private TimeSpan _clientCallTimeout = TimeSpan.FromHours(1);
 
     [Fact]
     public async Task Retries_with_exponential_backoff_while_unavailable()
     {
         for (var attempt = 0; attempt < 30; attempt++)
         {
-            _member.EnqueueUnavailable("Busy.");
+            _fakeMember.EnqueueUnavailable("Busy.");
         }
 
-        _member.EnqueueSuccess(7);
+        _fakeMember.EnqueueSuccess(7);
         var id = GetOrdersSequence().NextAsync(cancellationToken: TestContext.Current.CancellationToken);
-        for (var maxDelayMs = 10.0; _member.SubmittedCommands.Count < 31; maxDelayMs = Math.Min(320, 2 * maxDelayMs))
+        for (
+            var maxDelayMs = 10.0;
+            _fakeMember.SubmittedCommands.Count < 31;
+            maxDelayMs = Math.Min(320, 2 * maxDelayMs)
+        )
         {
-            var timer = await _clock.WaitForNextTimerAsync();
+            var timer = await _clock.WaitForNextCreatedTimerAsync();
             Assert.InRange(timer.DueTime.TotalMilliseconds, 1, maxDelayMs);
             timer.Fire();
             await timer.DisposedTask;
@@ -38,14 +42,14 @@ public sealed class InProcessClientTests : IAsyncDisposable
     [Fact]
     public async Task Throws_unavailable_when_the_timeout_expires()
     {
-        _timeout = TimeSpan.FromTicks(1);
-        _member.EnqueueUnavailable("No leader.");
+        _clientCallTimeout = TimeSpan.FromTicks(1);
+        _fakeMember.EnqueueUnavailable("No leader.");
         Assert.Equal("No leader.", (await Assert.ThrowsAsync<OrdoUnavailableException>(NextIdAsync)).Message);
         Assert.Equal(
             "linearizable",
             (
                 await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-                    GetOrdersSequence().GetAsync(cancellationToken: _cancellation.Token)
+                    GetOrdersSequence().GetAsync(cancellationToken: _cancellationSource.Token)
                 )
             ).Message
         );
@@ -53,7 +57,7 @@ public sealed class InProcessClientTests : IAsyncDisposable
             "local",
             (
                 await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-                    GetOrdersSequence().GetAsync(ReadLevel.Local, _cancellation.Token)
+                    GetOrdersSequence().GetAsync(ReadLevel.Local, _cancellationSource.Token)
                 )
             ).Message
         );
@@ -62,37 +66,37 @@ public sealed class InProcessClientTests : IAsyncDisposable
     [Fact]
     public async Task Does_not_retry_after_the_member_has_stopped()
     {
-        _member.CanRetry = false;
-        _member.EnqueueUnavailable("Stopping.");
+        _fakeMember.CanRetryCalls = false;
+        _fakeMember.EnqueueUnavailable("Stopping.");
         await Assert.ThrowsAsync<OrdoUnavailableException>(NextIdAsync);
-        Assert.Single(_member.SubmittedCommands);
+        Assert.Single(_fakeMember.SubmittedCommands);
     }
 
     [Fact]
     public async Task Does_not_retry_an_unknown_outcome_without_an_idempotency_key()
     {
-        _member.EnqueueOutcomeUnknown("Not seen.");
+        _fakeMember.EnqueueOutcomeUnknown("Not seen.");
         Assert.Equal("Not seen.", (await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(NextIdAsync)).Message);
-        _member.EnqueueOutcomeUnknown("Not seen.");
+        _fakeMember.EnqueueOutcomeUnknown("Not seen.");
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            GetOrdersSequence().RemoveAsync(_cancellation.Token)
+            GetOrdersSequence().RemoveAsync(_cancellationSource.Token)
         );
-        Assert.Equal(2, _member.SubmittedCommands.Count);
+        Assert.Equal(2, _fakeMember.SubmittedCommands.Count);
     }
 
     [Fact]
     public async Task Retries_an_unknown_outcome_of_a_keyed_request_or_a_create()
     {
-        _member.EnqueueOutcomeUnknown("Not seen.");
-        _member.EnqueueSuccess(9);
-        var id = GetOrdersSequence().NextAsync("invoice", _cancellation.Token);
-        (await _clock.WaitForNextTimerAsync()).Fire();
+        _fakeMember.EnqueueOutcomeUnknown("Not seen.");
+        _fakeMember.EnqueueSuccess(9);
+        var id = GetOrdersSequence().NextAsync("invoice", _cancellationSource.Token);
+        (await _clock.WaitForNextCreatedTimerAsync()).Fire();
         Assert.Equal(9, await id);
 
-        _member.EnqueueOutcomeUnknown("Not seen.");
-        _member.EnqueueSuccess(0);
-        var created = GetOrdersSequence().CreateAsync(cancellationToken: _cancellation.Token);
-        (await _clock.WaitForNextTimerAsync()).Fire();
+        _fakeMember.EnqueueOutcomeUnknown("Not seen.");
+        _fakeMember.EnqueueSuccess(0);
+        var created = GetOrdersSequence().CreateAsync(cancellationToken: _cancellationSource.Token);
+        (await _clock.WaitForNextCreatedTimerAsync()).Fire();
         Assert.Equal("orders", (await created).Name);
     }
 
@@ -110,24 +114,24 @@ public sealed class InProcessClientTests : IAsyncDisposable
             },
             null
         );
-        _member.EnqueueOutcomeUnknown("Not seen.");
-        _member.EnqueuePending().SetResult(replayed);
-        var ids = GetOrdersSequence().NextAsync(1, "invoice", _cancellation.Token);
-        (await _clock.WaitForNextTimerAsync()).Fire();
+        _fakeMember.EnqueueOutcomeUnknown("Not seen.");
+        _fakeMember.EnqueuePendingOutcome().SetResult(replayed);
+        var ids = GetOrdersSequence().NextAsync(1, "invoice", _cancellationSource.Token);
+        (await _clock.WaitForNextCreatedTimerAsync()).Fire();
         Assert.Equal(new IdRange(5, 5), await ids);
 
-        _member.EnqueuePending().SetResult(replayed);
-        Assert.True((await GetOrdersSequence().NextAsync(1, "invoice", _cancellation.Token)).IsReplayed);
+        _fakeMember.EnqueuePendingOutcome().SetResult(replayed);
+        Assert.True((await GetOrdersSequence().NextAsync(1, "invoice", _cancellationSource.Token)).IsReplayed);
     }
 
     [Fact]
     public async Task Outcome_stays_unknown_when_a_later_attempt_is_unavailable()
     {
-        _member.EnqueueOutcomeUnknown("Not seen.");
-        _member.EnqueueUnavailable("No leader.");
-        var id = GetOrdersSequence().NextAsync("invoice", _cancellation.Token).AsTask();
-        var timer = await _clock.WaitForNextTimerAsync();
-        _member.CanRetry = false;
+        _fakeMember.EnqueueOutcomeUnknown("Not seen.");
+        _fakeMember.EnqueueUnavailable("No leader.");
+        var id = GetOrdersSequence().NextAsync("invoice", _cancellationSource.Token).AsTask();
+        var timer = await _clock.WaitForNextCreatedTimerAsync();
+        _fakeMember.CanRetryCalls = false;
         timer.Fire();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => id);
     }
@@ -135,28 +139,28 @@ public sealed class InProcessClientTests : IAsyncDisposable
     [Fact]
     public async Task Canceling_before_submission_throws_a_plain_cancellation()
     {
-        await _cancellation.CancelAsync();
+        await _cancellationSource.CancelAsync();
         Assert.IsNotType<OrdoCanceledException>(await Assert.ThrowsAnyAsync<OperationCanceledException>(NextIdAsync));
-        Assert.Empty(_member.SubmittedCommands);
+        Assert.Empty(_fakeMember.SubmittedCommands);
     }
 
     [Fact]
     public async Task Canceling_after_an_unavailable_attempt_throws_a_plain_cancellation()
     {
-        _member.EnqueueUnavailable("Busy.");
+        _fakeMember.EnqueueUnavailable("Busy.");
         var id = NextIdAsync();
-        await _clock.WaitForNextTimerAsync();
-        await _cancellation.CancelAsync();
+        await _clock.WaitForNextCreatedTimerAsync();
+        await _cancellationSource.CancelAsync();
         Assert.IsNotType<OrdoCanceledException>(await Assert.ThrowsAnyAsync<OperationCanceledException>(() => id));
     }
 
     [Fact]
     public async Task Canceling_after_an_unknown_outcome_reports_the_outcome_as_unknown()
     {
-        _member.EnqueueOutcomeUnknown("Not seen.");
-        var id = GetOrdersSequence().NextAsync("invoice", _cancellation.Token).AsTask();
-        await _clock.WaitForNextTimerAsync();
-        await _cancellation.CancelAsync();
+        _fakeMember.EnqueueOutcomeUnknown("Not seen.");
+        var id = GetOrdersSequence().NextAsync("invoice", _cancellationSource.Token).AsTask();
+        await _clock.WaitForNextCreatedTimerAsync();
+        await _cancellationSource.CancelAsync();
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => id);
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => canceled.Outcome);
     }
@@ -164,14 +168,14 @@ public sealed class InProcessClientTests : IAsyncDisposable
     [Fact]
     public async Task Canceled_in_flight_call_exposes_its_eventual_outcome()
     {
-        var (firstOutcome, secondOutcome) = (_member.EnqueuePending(), _member.EnqueuePending());
+        var (firstOutcome, secondOutcome) = (_fakeMember.EnqueuePendingOutcome(), _fakeMember.EnqueuePendingOutcome());
         var (first, second) = (NextIdAsync(), NextIdAsync());
-        await _cancellation.CancelAsync();
+        await _cancellationSource.CancelAsync();
         var (firstCanceled, secondCanceled) = (
             await Assert.ThrowsAsync<OrdoCanceledException>(() => first),
             await Assert.ThrowsAsync<OrdoCanceledException>(() => second)
         );
-        Assert.Equal(_cancellation.Token, firstCanceled.CancellationToken);
+        Assert.Equal(_cancellationSource.Token, firstCanceled.CancellationToken);
         Assert.False(firstCanceled.Outcome.IsCompleted);
         firstOutcome.SetResult(
             new CommandOutcome(
@@ -205,27 +209,27 @@ public sealed class InProcessClientTests : IAsyncDisposable
         OrdoErrorCode expected
     )
     {
-        _member.EnqueueRejection(status);
+        _fakeMember.EnqueueRejection(status);
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(NextIdAsync);
         Assert.Equal(expected, rejected.ErrorCode);
         Assert.NotEmpty(rejected.Message);
-        Assert.Single(_member.SubmittedCommands);
+        Assert.Single(_fakeMember.SubmittedCommands);
     }
 
     [Fact]
     public async Task Mismatched_create_throws_and_removing_a_missing_sequence_returns_false()
     {
-        _member.EnqueueRejection(CommandStatus.ConfigurationMismatch);
+        _fakeMember.EnqueueRejection(CommandStatus.ConfigurationMismatch);
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    GetOrdersSequence().CreateAsync(cancellationToken: _cancellation.Token)
+                    GetOrdersSequence().CreateAsync(cancellationToken: _cancellationSource.Token)
                 )
             ).ErrorCode
         );
-        _member.EnqueueRejection(CommandStatus.NotFound);
-        Assert.False(await GetOrdersSequence().RemoveAsync(_cancellation.Token));
+        _fakeMember.EnqueueRejection(CommandStatus.NotFound);
+        Assert.False(await GetOrdersSequence().RemoveAsync(_cancellationSource.Token));
     }
 
     [Fact]
@@ -259,7 +263,7 @@ public sealed class InProcessClientTests : IAsyncDisposable
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("readLevel", () =>
             orders.GetAsync((ReadLevel)7, cancellation)
         );
-        Assert.Empty(_member.SubmittedCommands);
+        Assert.Empty(_fakeMember.SubmittedCommands);
     }
 
     [Fact]
@@ -274,13 +278,13 @@ public sealed class InProcessClientTests : IAsyncDisposable
         };
         ActivitySource.AddActivityListener(listener);
         var name = $"traced-{Guid.NewGuid()}";
-        _timeout = TimeSpan.FromTicks(1);
-        _member.EnqueueSuccess(7);
-        _member.EnqueueUnavailable("No leader.");
+        _clientCallTimeout = TimeSpan.FromTicks(1);
+        _fakeMember.EnqueueSuccess(7);
+        _fakeMember.EnqueueUnavailable("No leader.");
         var sequence = CreateClient().GetSequence(name);
-        Assert.Equal(7, await sequence.NextAsync(_cancellation.Token));
+        Assert.Equal(7, await sequence.NextAsync(_cancellationSource.Token));
         await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
-            await sequence.NextAsync(3, _cancellation.Token)
+            await sequence.NextAsync(3, _cancellationSource.Token)
         );
         var ownActivities = activities.Where(activity => name.Equals(activity.GetTagItem("ordo.sequence"))).ToList();
         Assert.Equal(
@@ -300,7 +304,7 @@ public sealed class InProcessClientTests : IAsyncDisposable
         await Assert.ThrowsAsync<ObjectDisposedException>(async () =>
             await orders.NextAsync(TestContext.Current.CancellationToken)
         );
-        Assert.Empty(_member.SubmittedCommands);
+        Assert.Empty(_fakeMember.SubmittedCommands);
     }
 
     [Fact]
@@ -314,13 +318,13 @@ public sealed class InProcessClientTests : IAsyncDisposable
 
     public ValueTask DisposeAsync()
     {
-        _cancellation.Dispose();
+        _cancellationSource.Dispose();
         return ValueTask.CompletedTask;
     }
 
-    private InProcessClient CreateClient() => new(_member, () => _timeout, _clock);
+    private InProcessClient CreateClient() => new(_fakeMember, () => _clientCallTimeout, _clock);
 
     private ISequence GetOrdersSequence() => CreateClient().GetSequence("orders");
 
-    private Task<long> NextIdAsync() => GetOrdersSequence().NextAsync(_cancellation.Token).AsTask();
+    private Task<long> NextIdAsync() => GetOrdersSequence().NextAsync(_cancellationSource.Token).AsTask();
 }

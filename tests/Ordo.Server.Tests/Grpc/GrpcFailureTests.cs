@@ -11,21 +11,21 @@ namespace Ordo.Server.Tests.Grpc;
 /// </summary>
 public sealed class GrpcFailureTests
 {
-    private static readonly TimeSpan ShortDeadline = TimeSpan.FromMilliseconds(100);
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static readonly TimeSpan ShortRequestDeadline = TimeSpan.FromMilliseconds(100);
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Without_a_quorum_all_calls_except_local_reads_are_unavailable()
     {
         await using var cluster = new TestCluster(3)
         {
-            ConfigureOptions = options => options with { RequestDeadline = ShortDeadline },
+            ConfigureOptions = options => options with { RequestDeadline = ShortRequestDeadline },
         };
         await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
-        var unavailable = await AssertFailsAsync(
+        var unavailable = await AssertThrowsRpcExceptionAsync(
             CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Cancellation)
+                .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
                 .ResponseAsync
         );
         Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
@@ -33,9 +33,9 @@ public sealed class GrpcFailureTests
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
             GetStatusAndReason(
-                await AssertFailsAsync(
+                await AssertThrowsRpcExceptionAsync(
                     CreateSequencesClient(channel)
-                        .GetAsync(new GetRequest { Name = "a" }, cancellationToken: Cancellation)
+                        .GetAsync(new GetRequest { Name = "a" }, cancellationToken: TestCancellationToken)
                         .ResponseAsync
                 )
             )
@@ -44,14 +44,16 @@ public sealed class GrpcFailureTests
         Assert.Equal(
             (StatusCode.NotFound, "sequence-not-found"),
             GetStatusAndReason(
-                await AssertFailsAsync(
-                    CreateSequencesClient(channel).GetAsync(localRead, cancellationToken: Cancellation).ResponseAsync
+                await AssertThrowsRpcExceptionAsync(
+                    CreateSequencesClient(channel)
+                        .GetAsync(localRead, cancellationToken: TestCancellationToken)
+                        .ResponseAsync
                 )
             )
         );
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
-            GetStatusAndReason(await SendStreamItemAsync(channel, new NextItem { Number = 1, Name = "a" }))
+            GetStatusAndReason(await SendStreamItemAndReadReplyAsync(channel, new NextItem { Number = 1, Name = "a" }))
         );
     }
 
@@ -73,12 +75,12 @@ public sealed class GrpcFailureTests
             .Range(0, 6)
             .Select(_ =>
                 CreateSequencesClient(channel)
-                    .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Cancellation)
+                    .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
                     .ResponseAsync
             )
             .ToList();
         var first = await Task.WhenAny(calls);
-        var unavailable = await AssertFailsAsync(first);
+        var unavailable = await AssertThrowsRpcExceptionAsync(first);
         Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
         Assert.StartsWith("Busy: 5 commands wait", unavailable.Status.Detail, StringComparison.Ordinal);
         await cluster.StartMemberAsync(2);
@@ -89,12 +91,12 @@ public sealed class GrpcFailureTests
     [Fact]
     public async Task Unknown_outcome_is_reported_and_a_retry_with_the_same_key_resolves_it()
     {
-        await using var cluster = CreateClusterWithLongElectionTimeout(ShortDeadline);
-        var (leader, follower) = await StartAndIsolateLeaderAsync(cluster);
+        await using var cluster = CreateClusterWithLongElectionTimeout(ShortRequestDeadline);
+        var (leader, follower) = await StartClusterAndStopFollowerAsync(cluster);
         using var channel = CreateChannel(cluster, leader);
-        var timedOut = await AssertFailsAsync(
+        var timedOut = await AssertThrowsRpcExceptionAsync(
             CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Cancellation)
+                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: TestCancellationToken)
                 .ResponseAsync
         );
         Assert.Equal((StatusCode.DeadlineExceeded, "outcome-unknown"), GetStatusAndReason(timedOut));
@@ -102,7 +104,7 @@ public sealed class GrpcFailureTests
         Assert.Equal(
             (StatusCode.DeadlineExceeded, "outcome-unknown"),
             GetStatusAndReason(
-                await SendStreamItemAsync(
+                await SendStreamItemAndReadReplyAsync(
                     channel,
                     new NextItem
                     {
@@ -117,7 +119,7 @@ public sealed class GrpcFailureTests
         await cluster.StartMemberAsync(follower);
         var retried = await RetryUntilSuccessAsync(() =>
             CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: Cancellation)
+                .NextAsync(new NextRequest { Name = "a", Key = "k" }, cancellationToken: TestCancellationToken)
                 .ResponseAsync
         );
         Assert.Equal((1, 1), (retried.First, retried.Last));
@@ -126,7 +128,7 @@ public sealed class GrpcFailureTests
             (
                 await RetryUntilSuccessAsync(() =>
                     CreateSequencesClient(channel)
-                        .NextAsync(new NextRequest { Name = "b", Key = "k" }, cancellationToken: Cancellation)
+                        .NextAsync(new NextRequest { Name = "b", Key = "k" }, cancellationToken: TestCancellationToken)
                         .ResponseAsync
                 )
             ).First
@@ -144,13 +146,13 @@ public sealed class GrpcFailureTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         using var channel = CreateChannel(cluster, 1);
-        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: Cancellation);
+        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken);
         var writeTask = WriteAsync();
         for (var i = 0; i < 300; i++)
         {
             await RetryUntilSuccessAsync(() =>
                 CreateSequencesClient(channel)
-                    .NextAsync(new NextRequest { Name = "meanwhile" }, cancellationToken: Cancellation)
+                    .NextAsync(new NextRequest { Name = "meanwhile" }, cancellationToken: TestCancellationToken)
                     .ResponseAsync
             );
         }
@@ -158,7 +160,7 @@ public sealed class GrpcFailureTests
         Assert.InRange(
             (
                 await CreateSequencesClient(channel)
-                    .GetAsync(new GetRequest { Name = "a" }, cancellationToken: Cancellation)
+                    .GetAsync(new GetRequest { Name = "a" }, cancellationToken: TestCancellationToken)
                     .ResponseAsync
             ).Last,
             1,
@@ -166,7 +168,7 @@ public sealed class GrpcFailureTests
         );
         Assert.False(writeTask.IsCompleted);
         var completedNumbers = new HashSet<ulong>();
-        await foreach (var frame in call.ResponseStream.ReadAllAsync(Cancellation))
+        await foreach (var frame in call.ResponseStream.ReadAllAsync(TestCancellationToken))
         {
             Assert.All(frame.Items, item =>
                 Assert.True(item.Code == 0 && completedNumbers.Add(item.Number), $"{item}")
@@ -191,7 +193,7 @@ public sealed class GrpcFailureTests
                                 .Select(item => new NextItem { Number = firstNumber + (ulong)item, Name = "a" }),
                         },
                     },
-                    Cancellation
+                    TestCancellationToken
                 );
             }
 
@@ -210,9 +212,9 @@ public sealed class GrpcFailureTests
                 MaxPendingRequests = MaxPending,
             }
         );
-        var (leader, follower) = await StartAndIsolateLeaderAsync(cluster);
+        var (leader, follower) = await StartClusterAndStopFollowerAsync(cluster);
         using var channel = CreateChannel(cluster, leader);
-        using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: Cancellation))
+        using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken))
         {
             // The one that is one too many is answered: then the others wait.
             await call.RequestStream.WriteAsync(
@@ -225,10 +227,10 @@ public sealed class GrpcFailureTests
                             .Select(item => new NextItem { Number = (ulong)item, Name = "a" }),
                     },
                 },
-                Cancellation
+                TestCancellationToken
             );
             Assert.True(
-                await call.ResponseStream.MoveNext(Cancellation)
+                await call.ResponseStream.MoveNext(TestCancellationToken)
                     && call.ResponseStream.Current.Items.Any(item => item.Reason == "unavailable")
             );
         }
@@ -240,7 +242,7 @@ public sealed class GrpcFailureTests
                 .Select(_ =>
                     RetryUntilSuccessAsync(() =>
                         CreateSequencesClient(channel)
-                            .NextAsync(new NextRequest { Name = "a" }, cancellationToken: Cancellation)
+                            .NextAsync(new NextRequest { Name = "a" }, cancellationToken: TestCancellationToken)
                             .ResponseAsync
                     )
                 )
@@ -249,7 +251,9 @@ public sealed class GrpcFailureTests
     }
 
     private static GrpcChannel CreateChannel(TestCluster cluster, int id) =>
-        GrpcChannel.ForAddress($"http://{cluster.Members[id - 1].Address}:{cluster.Members[id - 1].ApiPort}");
+        GrpcChannel.ForAddress(
+            $"http://{cluster.MemberConfigEntries[id - 1].Address}:{cluster.MemberConfigEntries[id - 1].ApiPort}"
+        );
 
     private static Sequences.SequencesClient CreateSequencesClient(GrpcChannel channel) => new(channel);
 
@@ -265,29 +269,29 @@ public sealed class GrpcFailureTests
                 options with
                 {
                     RequestDeadline = deadline,
-                    ElectionTimeoutMin = 50 * ShortDeadline,
-                    ElectionTimeoutMax = 60 * ShortDeadline,
+                    ElectionTimeoutMin = 50 * ShortRequestDeadline,
+                    ElectionTimeoutMax = 60 * ShortRequestDeadline,
                 },
         };
 
     private static Func<T, T> ComposeOptionOverrides<T>(Func<T, T> first, Func<T, T> second) =>
         value => second(first(value));
 
-    private static async Task<(int Leader, int Follower)> StartAndIsolateLeaderAsync(TestCluster cluster)
+    private static async Task<(int Leader, int Follower)> StartClusterAndStopFollowerAsync(TestCluster cluster)
     {
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
         using var channel = CreateChannel(cluster, 1);
         await RetryUntilSuccessAsync(() =>
             CreateSequencesClient(channel)
-                .NextAsync(new NextRequest { Name = "first" }, cancellationToken: Cancellation)
+                .NextAsync(new NextRequest { Name = "first" }, cancellationToken: TestCancellationToken)
                 .ResponseAsync
         );
-        var leader = (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
+        var leader = (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
         await cluster.StopMemberAsync(3 - leader);
         return (leader, 3 - leader);
     }
 
-    private static async Task<RpcException> AssertFailsAsync(Task call) =>
+    private static async Task<RpcException> AssertThrowsRpcExceptionAsync(Task call) =>
         await Assert.ThrowsAsync<RpcException>(() => call);
 
     private static (StatusCode, string?) GetStatusAndReason(RpcException failure) =>
@@ -296,11 +300,11 @@ public sealed class GrpcFailureTests
     private static (StatusCode, string?) GetStatusAndReason(NextItemReply reply) =>
         ((StatusCode)reply.Code, reply.Reason);
 
-    private static async Task<NextItemReply> SendStreamItemAsync(GrpcChannel channel, NextItem item)
+    private static async Task<NextItemReply> SendStreamItemAndReadReplyAsync(GrpcChannel channel, NextItem item)
     {
-        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: Cancellation);
-        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, Cancellation);
-        Assert.True(await call.ResponseStream.MoveNext(Cancellation));
+        using var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken);
+        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, TestCancellationToken);
+        Assert.True(await call.ResponseStream.MoveNext(TestCancellationToken));
         return Assert.Single(call.ResponseStream.Current.Items);
     }
 
@@ -315,7 +319,7 @@ public sealed class GrpcFailureTests
             catch (RpcException failure)
                 when (failure.Trailers.GetValue("ordo-reason") is "unavailable" or "outcome-unknown")
             {
-                Cancellation.ThrowIfCancellationRequested();
+                TestCancellationToken.ThrowIfCancellationRequested();
             }
         }
     }

@@ -14,7 +14,7 @@ namespace Ordo.Server.Tests.Grpc;
 public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clients)
     : IClassFixture<GrpcInteropTests.InteropClientsFixture>
 {
-    private const string ServicePath = "ordo.v1.Sequences/";
+    private const string SequencesServicePath = "ordo.v1.Sequences/";
 
     public static TheoryData<string> ClientLanguages => ["python", "node"];
 
@@ -23,11 +23,11 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     public async Task Ids_are_consecutive_and_a_retry_with_the_same_key_replays_them(string language)
     {
         var name = $"{language}:ids";
-        Assert.Equal((0, "", "", "1"), GetStatusAndFirstId(await NextAsync(language, new { name })));
+        Assert.Equal((0, "", "", "1"), GetStatusAndFirstId(await CallNextRpcAsync(language, new { name })));
         Assert.Equal(
             (0, "", "", "2"),
             GetStatusAndFirstId(
-                await NextAsync(
+                await CallNextRpcAsync(
                     language,
                     new
                     {
@@ -38,8 +38,8 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
                 )
             )
         );
-        Assert.Equal((0, "", "", "5"), GetStatusAndFirstId(await NextAsync(language, new { name })));
-        var retried = await NextAsync(
+        Assert.Equal((0, "", "", "5"), GetStatusAndFirstId(await CallNextRpcAsync(language, new { name })));
+        var retried = await CallNextRpcAsync(
             language,
             new
             {
@@ -57,19 +57,19 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     public async Task Errors_carry_a_status_code_and_a_reason(string language)
     {
         var name = $"{language}:errors";
-        await NextAsync(language, new { name, key = "k" });
+        await CallNextRpcAsync(language, new { name, key = "k" });
         Assert.Equal(
             (StatusCode.InvalidArgument, "invalid"),
-            GetStatusAndReason(await NextAsync(language, new { name = "ä" }))
+            GetStatusAndReason(await CallNextRpcAsync(language, new { name = "ä" }))
         );
         Assert.Equal(
             (StatusCode.NotFound, "sequence-not-found"),
-            GetStatusAndReason(await NextAsync(language, new { name = $"{name}:no", must_exist = true }))
+            GetStatusAndReason(await CallNextRpcAsync(language, new { name = $"{name}:no", must_exist = true }))
         );
         Assert.Equal(
             (StatusCode.FailedPrecondition, "key-reused"),
             GetStatusAndReason(
-                await NextAsync(
+                await CallNextRpcAsync(
                     language,
                     new
                     {
@@ -82,12 +82,18 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         );
         Assert.Equal(
             (StatusCode.AlreadyExists, "configuration-mismatch"),
-            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Create", [new { name, start = 7 }]))
+            GetStatusAndReason(
+                await clients.CallRpcFromLanguageAsync(
+                    language,
+                    $"{SequencesServicePath}Create",
+                    [new { name, start = 7 }]
+                )
+            )
         );
-        await clients.CallAsync(language, $"{ServicePath}Remove", [new { name }]);
+        await clients.CallRpcFromLanguageAsync(language, $"{SequencesServicePath}Remove", [new { name }]);
         Assert.Equal(
             (StatusCode.FailedPrecondition, "sequence-removed"),
-            GetStatusAndReason(await NextAsync(language, new { name }))
+            GetStatusAndReason(await CallNextRpcAsync(language, new { name }))
         );
     }
 
@@ -99,9 +105,9 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             .Range(1, 300)
             .Select(number => new { number, name = number % 3 == 0 ? "ä" : $"{language}:stream" })
             .ToList();
-        var result = await clients.CallAsync(
+        var result = await clients.CallRpcFromLanguageAsync(
             language,
-            $"{ServicePath}NextStream",
+            $"{SequencesServicePath}NextStream",
             [.. items.Chunk(50).Select(chunk => new { items = chunk })],
             "stream_stream"
         );
@@ -119,16 +125,30 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     [MemberData(nameof(ClientLanguages))]
     public async Task Message_size_limit_applies_after_decompression(string language)
     {
-        var tooLong = new { name = new string('n', NextIdsStreamHandler.MaxFrameBytes) };
-        Assert.Equal((StatusCode.ResourceExhausted, ""), GetStatusAndReason(await NextAsync(language, tooLong)));
+        var tooLong = new { name = new string('n', NextAndPublishStreamHandler.MaxRequestFrameBytes) };
+        Assert.Equal((StatusCode.ResourceExhausted, ""), GetStatusAndReason(await CallNextRpcAsync(language, tooLong)));
         Assert.Equal(
             (StatusCode.ResourceExhausted, ""),
-            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Next", [tooLong], compress: true))
+            GetStatusAndReason(
+                await clients.CallRpcFromLanguageAsync(
+                    language,
+                    $"{SequencesServicePath}Next",
+                    [tooLong],
+                    compress: true
+                )
+            )
         );
         var withinLimit = new { name = $"{language}:packed", key = new string('k', 200) };
         Assert.Equal(
             (StatusCode.OK, ""),
-            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Next", [withinLimit], compress: true))
+            GetStatusAndReason(
+                await clients.CallRpcFromLanguageAsync(
+                    language,
+                    $"{SequencesServicePath}Next",
+                    [withinLimit],
+                    compress: true
+                )
+            )
         );
     }
 
@@ -144,7 +164,14 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         var requests = new object[] { new { name = "a" } };
         Assert.Equal(
             (StatusCode.Unavailable, "unavailable"),
-            GetStatusAndReason(await clients.CallAsync(language, $"{ServicePath}Next", requests, cluster: cluster))
+            GetStatusAndReason(
+                await clients.CallRpcFromLanguageAsync(
+                    language,
+                    $"{SequencesServicePath}Next",
+                    requests,
+                    cluster: cluster
+                )
+            )
         );
     }
 
@@ -159,13 +186,19 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         await cluster.StartMemberAsync(1);
         var requests = new object[] { new { name = "a" } };
         var status = GetStatusAndReason(
-            await clients.CallAsync(language, $"{ServicePath}Next", requests, timeout: 0.5, cluster: cluster)
+            await clients.CallRpcFromLanguageAsync(
+                language,
+                $"{SequencesServicePath}Next",
+                requests,
+                timeout: 0.5,
+                cluster: cluster
+            )
         );
         Assert.Contains(status, new[] { (StatusCode.DeadlineExceeded, ""), (StatusCode.Unavailable, "unavailable") }); // Whichever side's clock is first.
     }
 
-    private Task<JsonNode> NextAsync(string language, object request) =>
-        clients.CallAsync(language, $"{ServicePath}Next", [request]);
+    private Task<JsonNode> CallNextRpcAsync(string language, object request) =>
+        clients.CallRpcFromLanguageAsync(language, $"{SequencesServicePath}Next", [request]);
 
     private static (int, string, string, string) GetStatusAndFirstId(JsonNode result) =>
         (
@@ -183,17 +216,20 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     /// </summary>
     public sealed class InteropClientsFixture : IAsyncLifetime
     {
-        private static readonly string[] PythonPackages = ["grpc", "google.protobuf"];
-        private static readonly string[] ProtoDescriptors = [SequencesReflection.Descriptor.SerializedData.ToBase64()];
+        private static readonly string[] RequiredPythonModules = ["grpc", "google.protobuf"];
+        private static readonly string[] Base64ProtoDescriptors =
+        [
+            SequencesReflection.Descriptor.SerializedData.ToBase64(),
+        ];
 
         private readonly TestCluster _cluster = new(1);
-        private readonly Dictionary<string, TestProcess> _processes = [];
+        private readonly Dictionary<string, TestChildProcess> _clientProcessesByLanguage = [];
 
         public async ValueTask InitializeAsync() => await _cluster.StartMemberAsync(1);
 
         public async ValueTask DisposeAsync()
         {
-            foreach (var process in _processes.Values)
+            foreach (var process in _clientProcessesByLanguage.Values)
             {
                 await process.DisposeAsync();
             }
@@ -202,7 +238,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         }
 
         /// <summary>Makes a call; how it ended comes back, with its replies.</summary>
-        internal async Task<JsonNode> CallAsync(
+        internal async Task<JsonNode> CallRpcFromLanguageAsync(
             string language,
             string method,
             object[] messages,
@@ -212,16 +248,16 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             TestCluster? cluster = null
         )
         {
-            if (!_processes.TryGetValue(language, out var process))
+            if (!_clientProcessesByLanguage.TryGetValue(language, out var process))
             {
                 process =
                     language == "python"
-                        ? Python.StartScript("interop_client.py", PythonPackages, ProtoDescriptors)
-                        : GrpcJs.StartScript("interop_client.js", ProtoDescriptors);
-                _processes.Add(language, process);
+                        ? Python.StartScript("interop_client.py", RequiredPythonModules, Base64ProtoDescriptors)
+                        : GrpcJs.StartScript("interop_client.js", Base64ProtoDescriptors);
+                _clientProcessesByLanguage.Add(language, process);
             }
 
-            var member = (cluster ?? _cluster).Members[0];
+            var member = (cluster ?? _cluster).MemberConfigEntries[0];
             await process.WriteInputLineAsync(
                 JsonSerializer.Serialize(
                     new

@@ -10,9 +10,9 @@ namespace Ordo.Server.Tests.Grpc;
 /// <summary>How much the gRPC face takes from anybody: what our own clients send at most, and not much more.</summary>
 public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private const string ServicePath = "/ordo.v1.Sequences/";
+    private const string SequencesServicePath = "/ordo.v1.Sequences/";
 
-    private readonly RawGrpcClient _client = new(member);
+    private readonly RawGrpcClient _rawGrpcClient = new(member);
 
     [Theory]
     [InlineData("ordo.v1.Sequences/Next")]
@@ -24,7 +24,10 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
         Assert.Equal(
             (int)StatusCode.ResourceExhausted,
             (
-                await _client.CallAsync($"/{method}", CreatePaddedRequest(NextIdsStreamHandler.MaxFrameBytes + 1))
+                await _rawGrpcClient.CallAsync(
+                    $"/{method}",
+                    CreatePaddedRequest(NextAndPublishStreamHandler.MaxRequestFrameBytes + 1)
+                )
             ).StatusCode
         );
 
@@ -34,21 +37,21 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     public async Task Malformed_message_returns_InvalidArgument(string method)
     {
         var invalidUtf8 = new BytesValue { Value = ByteString.CopyFrom(0xFF, 0xFE) }; // Where a text or a message stands.
-        var result = await _client.CallAsync(ServicePath + method, invalidUtf8);
-        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.StatusCode, result.Reason));
+        var result = await _rawGrpcClient.CallAsync(SequencesServicePath + method, invalidUtf8);
+        Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.StatusCode, result.OrdoReasonTrailer));
     }
 
     [Fact]
     public async Task Unknown_method_returns_Unimplemented() =>
         Assert.Equal(
             (int)StatusCode.Unimplemented,
-            (await _client.CallAsync(ServicePath + "Nothing", new NextRequest())).StatusCode
+            (await _rawGrpcClient.CallAsync(SequencesServicePath + "Nothing", new NextRequest())).StatusCode
         );
 
     [Fact]
     public async Task Accepts_the_largest_frame_that_clients_send()
     {
-        var frame = CreateFrame(NextIdsStreamHandler.MaxFrameItems, index => new NextItem
+        var frame = CreateNextRequestFrame(NextAndPublishStreamHandler.MaxItemsPerRequestFrame, index => new NextItem
         {
             Number = ulong.MaxValue - (ulong)index,
             Name = new string('n', 200),
@@ -56,10 +59,10 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
             MustExist = true,
             Key = new string('k', 200),
         });
-        Assert.InRange(frame.CalculateSize(), 400 * 1024, NextIdsStreamHandler.MaxFrameBytes);
-        var result = await _client.CallAsync(ServicePath + "NextStream", frame);
+        Assert.InRange(frame.CalculateSize(), 400 * 1024, NextAndPublishStreamHandler.MaxRequestFrameBytes);
+        var result = await _rawGrpcClient.CallAsync(SequencesServicePath + "NextStream", frame);
         Assert.Equal(
-            (0, NextIdsStreamHandler.MaxFrameItems),
+            (0, NextAndPublishStreamHandler.MaxItemsPerRequestFrame),
             (
                 result.StatusCode,
                 result.ResponseMessages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count)
@@ -70,19 +73,21 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     [Fact]
     public async Task Rejects_a_frame_with_too_many_items_without_applying_any()
     {
-        var result = await _client.CallAsync(
-            ServicePath + "NextStream",
-            CreateFrame(NextIdsStreamHandler.MaxFrameItems + 1, index => new NextItem
+        var result = await _rawGrpcClient.CallAsync(
+            SequencesServicePath + "NextStream",
+            CreateNextRequestFrame(NextAndPublishStreamHandler.MaxItemsPerRequestFrame + 1, index => new NextItem
             {
                 Number = (ulong)index + 1,
                 Name = "limit:items",
             })
         );
         Assert.Equal((int)StatusCode.InvalidArgument, result.StatusCode);
-        Assert.Equal("A frame has 1025 items; allowed: at most 1024.", result.Detail);
+        Assert.Equal("A frame has 1025 items; allowed: at most 1024.", result.StatusDetail);
         Assert.Equal(
             (int)StatusCode.NotFound,
-            (await _client.CallAsync(ServicePath + "Get", new GetRequest { Name = "limit:items" })).StatusCode
+            (
+                await _rawGrpcClient.CallAsync(SequencesServicePath + "Get", new GetRequest { Name = "limit:items" })
+            ).StatusCode
         );
     }
 
@@ -113,6 +118,6 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
         return message;
     }
 
-    private static NextFrame CreateFrame(int itemCount, Func<int, NextItem> createItem) =>
+    private static NextFrame CreateNextRequestFrame(int itemCount, Func<int, NextItem> createItem) =>
         new() { Items = { Enumerable.Range(0, itemCount).Select(createItem) } };
 }

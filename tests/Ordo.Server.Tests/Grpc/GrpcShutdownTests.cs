@@ -17,7 +17,7 @@ namespace Ordo.Server.Tests.Grpc;
 /// </summary>
 public sealed class GrpcShutdownTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Open_streams_end_as_unavailable_when_the_member_stops()
@@ -30,13 +30,16 @@ public sealed class GrpcShutdownTests
             new GrpcChannelOptions { HttpHandler = server.CreateHandler() }
         );
         var sequences = new Sequences.SequencesClient(channel);
-        using var usedStream = sequences.NextStream(cancellationToken: Cancellation);
-        Assert.Equal(1, (await SendStreamItemAsync(usedStream, new NextItem { Number = 1, Name = "a" })).First);
-        using var idleStream = sequences.NextStream(cancellationToken: Cancellation);
+        using var usedStream = sequences.NextStream(cancellationToken: TestCancellationToken);
+        Assert.Equal(
+            1,
+            (await SendStreamItemAndReadReplyAsync(usedStream, new NextItem { Number = 1, Name = "a" })).First
+        );
+        using var idleStream = sequences.NextStream(cancellationToken: TestCancellationToken);
         Assert.Equal(
             (int)StatusCode.NotFound,
             (
-                await SendStreamItemAsync(
+                await SendStreamItemAndReadReplyAsync(
                     idleStream,
                     new NextItem
                     {
@@ -71,31 +74,31 @@ public sealed class GrpcShutdownTests
             Topic = "a",
             Publication = new Publication { Messages = { message } },
         };
-        await topics.PublishAsync(request, cancellationToken: Cancellation);
+        await topics.PublishAsync(request, cancellationToken: TestCancellationToken);
 
         // The first write sends the headers. It cannot complete, because the message exceeds the response buffer.
         using var call = topics.Subscribe(
             new SubscribeRequest { Topic = "a", Next = 1 },
-            cancellationToken: Cancellation
+            cancellationToken: TestCancellationToken
         );
         await call.ResponseHeadersAsync;
-        await log.WaitForAsync(LogLevel.Trace, "Serialized 'Ordo.Protocol.V1.MessageFrame'");
+        await log.WaitForMessageAsync(LogLevel.Trace, "Serialized 'Ordo.Protocol.V1.MessageFrame'");
         await member.Server.StopAsync();
 
-        await log.WaitForAsync(LogLevel.Information, "Executed endpoint 'gRPC - /ordo.v1.Topics/Subscribe'");
+        await log.WaitForMessageAsync(LogLevel.Information, "Executed endpoint 'gRPC - /ordo.v1.Topics/Subscribe'");
         Assert.Empty(log.GetMessages(LogLevel.Error));
         Assert.Contains(log.GetMessages(LogLevel.Information), line =>
             line.Contains("'Unavailable'", StringComparison.Ordinal)
         );
     }
 
-    private static async Task<NextItemReply> SendStreamItemAsync(
+    private static async Task<NextItemReply> SendStreamItemAndReadReplyAsync(
         AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call,
         NextItem item
     )
     {
-        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, Cancellation);
-        Assert.True(await call.ResponseStream.MoveNext(Cancellation));
+        await call.RequestStream.WriteAsync(new NextFrame { Items = { item } }, TestCancellationToken);
+        Assert.True(await call.ResponseStream.MoveNext(TestCancellationToken));
         return Assert.Single(call.ResponseStream.Current.Items);
     }
 
@@ -103,7 +106,9 @@ public sealed class GrpcShutdownTests
         AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> call
     )
     {
-        var exception = await Assert.ThrowsAsync<RpcException>(() => call.ResponseStream.MoveNext(Cancellation));
+        var exception = await Assert.ThrowsAsync<RpcException>(() =>
+            call.ResponseStream.MoveNext(TestCancellationToken)
+        );
         return (exception.StatusCode, exception.Trailers.GetValue("ordo-reason") ?? throw exception);
     }
 }

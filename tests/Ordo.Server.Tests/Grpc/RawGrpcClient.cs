@@ -11,8 +11,8 @@ namespace Ordo.Server.Tests.Grpc;
 /// <summary>How a call ended, with its word, and the messages that came.</summary>
 internal sealed record GrpcCallResult(
     int StatusCode,
-    string Detail,
-    string Reason,
+    string StatusDetail,
+    string OrdoReasonTrailer,
     IReadOnlyList<byte[]> ResponseMessages
 );
 
@@ -21,7 +21,7 @@ internal sealed record GrpcCallResult(
 /// </summary>
 internal sealed class RawGrpcClient(SingleMemberFixture member)
 {
-    private const int MessageHeaderBytes = 5;
+    private const int MessageHeaderSizeInBytes = 5;
 
     private readonly HttpClient _http = ((TestServer)member.Services.GetRequiredService<IServer>()).CreateClient();
 
@@ -30,7 +30,7 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
         where T : IMessage<T>, new()
     {
         var result = await CallAsync(path, request);
-        Assert.Equal((0, ""), (result.StatusCode, result.Detail));
+        Assert.Equal((0, ""), (result.StatusCode, result.StatusDetail));
         var reply = new T();
         reply.MergeFrom(Assert.Single(result.ResponseMessages));
         return reply;
@@ -42,7 +42,7 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
         var body = new MemoryStream();
         foreach (var message in messages)
         {
-            var header = new byte[MessageHeaderBytes];
+            var header = new byte[MessageHeaderSizeInBytes];
             BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(1), message.CalculateSize());
             body.Write(header);
             message.WriteTo(body);
@@ -67,18 +67,18 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
             int.Parse(trailers.GetValues("grpc-status").Single(), System.Globalization.CultureInfo.InvariantCulture),
             detail,
             reason,
-            SplitMessages(received)
+            SplitLengthPrefixedMessages(received)
         );
     }
 
-    private static List<byte[]> SplitMessages(ReadOnlySpan<byte> received)
+    private static List<byte[]> SplitLengthPrefixedMessages(ReadOnlySpan<byte> received)
     {
         var messages = new List<byte[]>();
         while (!received.IsEmpty)
         {
             var length = BinaryPrimitives.ReadInt32BigEndian(received[1..]);
-            messages.Add(received.Slice(MessageHeaderBytes, length).ToArray());
-            received = received[(MessageHeaderBytes + length)..];
+            messages.Add(received.Slice(MessageHeaderSizeInBytes, length).ToArray());
+            received = received[(MessageHeaderSizeInBytes + length)..];
         }
 
         return messages;

@@ -11,15 +11,15 @@ namespace Ordo.Server.Tests.Grpc;
 /// <summary>The gRPC face: what proto/ordo/v1 says, call by call.</summary>
 public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private const string ServicePath = "/ordo.v1.Sequences/";
+    private const string SequencesServicePath = "/ordo.v1.Sequences/";
 
-    private readonly RawGrpcClient _client = new(member);
+    private readonly RawGrpcClient _rawGrpcClient = new(member);
 
     [Fact]
     public async Task Ids_are_consecutive_and_a_retry_with_the_same_key_replays_them()
     {
-        Assert.Equal((1, 1, 1), ToRange(await NextAsync(new NextRequest { Name = "g:a" })));
-        var keyed = await NextAsync(
+        Assert.Equal((1, 1, 1), GetFirstLastAndStep(await CallNextRpcAsync(new NextRequest { Name = "g:a" })));
+        var keyed = await CallNextRpcAsync(
             new NextRequest
             {
                 Name = "g:a",
@@ -27,9 +27,9 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 Key = "k",
             }
         );
-        Assert.Equal((2, 6, 1), ToRange(keyed));
+        Assert.Equal((2, 6, 1), GetFirstLastAndStep(keyed));
         Assert.True(keyed.KeyExpiresMs > 0 && !keyed.Replayed);
-        var retried = await NextAsync(
+        var retried = await CallNextRpcAsync(
             new NextRequest
             {
                 Name = "g:a",
@@ -40,22 +40,25 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         Assert.Equal((2, 6, true), (retried.First, retried.Last, retried.Replayed));
         Assert.Equal(
             (2, 6, 1),
-            ToRange(
-                await _client.CallUnaryAsync<NextReply>(
-                    ServicePath + "GetKey",
+            GetFirstLastAndStep(
+                await _rawGrpcClient.CallUnaryAsync<NextReply>(
+                    SequencesServicePath + "GetKey",
                     new GetKeyRequest { Name = "g:a", Key = "k" }
                 )
             )
         );
-        var reused = await _client.CallAsync(ServicePath + "Next", new NextRequest { Name = "g:a", Key = "k" });
+        var reused = await _rawGrpcClient.CallAsync(
+            SequencesServicePath + "Next",
+            new NextRequest { Name = "g:a", Key = "k" }
+        );
         Assert.Equal((int)StatusCode.FailedPrecondition, reused.StatusCode);
     }
 
     [Fact]
     public async Task Creates_gets_lists_updates_and_removes_a_sequence()
     {
-        var created = await _client.CallUnaryAsync<Sequence>(
-            ServicePath + "Create",
+        var created = await _rawGrpcClient.CallUnaryAsync<Sequence>(
+            SequencesServicePath + "Create",
             new CreateRequest
             {
                 Name = "g:made",
@@ -76,8 +79,8 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         );
         Assert.True(
             (
-                await _client.CallUnaryAsync<Sequence>(
-                    ServicePath + "Create",
+                await _rawGrpcClient.CallUnaryAsync<Sequence>(
+                    SequencesServicePath + "Create",
                     new CreateRequest
                     {
                         Name = "g:made",
@@ -87,16 +90,19 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 )
             ).Existed
         );
-        Assert.Equal((10, 15, 5), ToRange(await NextAsync(new NextRequest { Name = "g:made", Count = 2 })));
+        Assert.Equal(
+            (10, 15, 5),
+            GetFirstLastAndStep(await CallNextRpcAsync(new NextRequest { Name = "g:made", Count = 2 }))
+        );
         foreach (var level in new[] { ReadLevel.Linearizable, ReadLevel.Local })
         {
-            var fetched = await _client.CallUnaryAsync<Sequence>(
-                ServicePath + "Get",
+            var fetched = await _rawGrpcClient.CallUnaryAsync<Sequence>(
+                SequencesServicePath + "Get",
                 new GetRequest { Name = "g:made", Level = level }
             );
             Assert.Equal((10, 15), (fetched.Start, fetched.Last));
-            var listed = await _client.CallUnaryAsync<ListReply>(
-                ServicePath + "List",
+            var listed = await _rawGrpcClient.CallUnaryAsync<ListReply>(
+                SequencesServicePath + "List",
                 new ListRequest
                 {
                     After = "g:m",
@@ -107,15 +113,20 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
             Assert.Equal(fetched, Assert.Single(listed.Sequences));
         }
 
-        var changed = await _client.CallUnaryAsync<Sequence>(
-            ServicePath + "SetKeyRetention",
+        var changed = await _rawGrpcClient.CallUnaryAsync<Sequence>(
+            SequencesServicePath + "SetKeyRetention",
             new SetKeyRetentionRequest { Name = "g:made", KeyRetentionMs = 1000 }
         );
         Assert.Equal(new Sequence(created) { Last = 15, KeyRetentionMs = 1000 }, changed);
-        await _client.CallUnaryAsync<RemoveReply>(ServicePath + "Remove", new RemoveRequest { Name = "g:made" });
+        await _rawGrpcClient.CallUnaryAsync<RemoveReply>(
+            SequencesServicePath + "Remove",
+            new RemoveRequest { Name = "g:made" }
+        );
         Assert.Equal(
             (int)StatusCode.NotFound,
-            (await _client.CallAsync(ServicePath + "Remove", new RemoveRequest { Name = "g:made" })).StatusCode
+            (
+                await _rawGrpcClient.CallAsync(SequencesServicePath + "Remove", new RemoveRequest { Name = "g:made" })
+            ).StatusCode
         );
     }
 
@@ -123,7 +134,10 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
     public async Task Repeated_session_request_is_applied_once()
     {
         var session = (
-            await _client.CallUnaryAsync<OpenSessionReply>(ServicePath + "OpenSession", new OpenSessionRequest())
+            await _rawGrpcClient.CallUnaryAsync<OpenSessionReply>(
+                SequencesServicePath + "OpenSession",
+                new OpenSessionRequest()
+            )
         ).SessionId;
         var request = new NextRequest
         {
@@ -135,20 +149,20 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 LowestPending = 1,
             },
         };
-        var first = await NextAsync(request);
-        var retried = await NextAsync(request);
+        var first = await CallNextRpcAsync(request);
+        var retried = await CallNextRpcAsync(request);
         Assert.Equal(first, retried);
-        await _client.CallUnaryAsync<CloseSessionReply>(
-            ServicePath + "CloseSession",
+        await _rawGrpcClient.CallUnaryAsync<CloseSessionReply>(
+            SequencesServicePath + "CloseSession",
             new CloseSessionRequest { SessionId = session }
         );
         Assert.Equal(
             (int)StatusCode.FailedPrecondition,
-            (await _client.CallAsync(ServicePath + "Next", request)).StatusCode
+            (await _rawGrpcClient.CallAsync(SequencesServicePath + "Next", request)).StatusCode
         );
     }
 
-    public static TheoryData<string, IMessage, StatusCode, string> RejectedRequests =>
+    public static TheoryData<string, IMessage, StatusCode, string> RejectedRequestTestCases =>
         new()
         {
             {
@@ -250,7 +264,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         };
 
     [Theory]
-    [MemberData(nameof(RejectedRequests), DisableDiscoveryEnumeration = true)]
+    [MemberData(nameof(RejectedRequestTestCases), DisableDiscoveryEnumeration = true)]
     public async Task Rejected_request_returns_a_status_a_reason_and_a_message(
         string method,
         IMessage request,
@@ -258,36 +272,44 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         string reason
     )
     {
-        var result = await _client.CallAsync(ServicePath + method, request);
-        Assert.Equal(((int)expected, reason), (result.StatusCode, result.Reason));
-        Assert.NotEmpty(result.Detail);
+        var result = await _rawGrpcClient.CallAsync(SequencesServicePath + method, request);
+        Assert.Equal(((int)expected, reason), (result.StatusCode, result.OrdoReasonTrailer));
+        Assert.NotEmpty(result.StatusDetail);
         Assert.Empty(result.ResponseMessages);
     }
 
     [Fact]
     public async Task Mismatched_create_and_exhaustion_have_distinct_status_codes()
     {
-        await _client.CallUnaryAsync<Sequence>(
-            ServicePath + "Create",
+        await _rawGrpcClient.CallUnaryAsync<Sequence>(
+            SequencesServicePath + "Create",
             new CreateRequest { Name = "g:end", Start = long.MaxValue - 1 }
         );
         Assert.Equal(
             (int)StatusCode.AlreadyExists,
             (
-                await _client.CallAsync(ServicePath + "Create", new CreateRequest { Name = "g:end", Start = 1 })
+                await _rawGrpcClient.CallAsync(
+                    SequencesServicePath + "Create",
+                    new CreateRequest { Name = "g:end", Start = 1 }
+                )
             ).StatusCode
         );
         Assert.Equal(
             (int)StatusCode.OutOfRange,
-            (await _client.CallAsync(ServicePath + "Next", new NextRequest { Name = "g:end", Count = 3 })).StatusCode
+            (
+                await _rawGrpcClient.CallAsync(
+                    SequencesServicePath + "Next",
+                    new NextRequest { Name = "g:end", Count = 3 }
+                )
+            ).StatusCode
         );
     }
 
     [Fact]
     public async Task Stream_returns_a_separate_result_for_each_item()
     {
-        var result = await _client.CallAsync(
-            ServicePath + "NextStream",
+        var result = await _rawGrpcClient.CallAsync(
+            SequencesServicePath + "NextStream",
             new NextFrame
             {
                 Items =
@@ -366,7 +388,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                         }),
                 },
             });
-        var result = await _client.CallAsync(ServicePath + "NextStream", [.. frames]);
+        var result = await _rawGrpcClient.CallAsync(SequencesServicePath + "NextStream", [.. frames]);
         var items = result
             .ResponseMessages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items)
             .ToList();
@@ -408,7 +430,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                         }),
                 },
             });
-        var result = await _client.CallAsync(ServicePath + "NextStream", [.. frames]);
+        var result = await _rawGrpcClient.CallAsync(SequencesServicePath + "NextStream", [.. frames]);
         var items = result
             .ResponseMessages.SelectMany(message => NextReplyFrame.Parser.ParseFrom(message).Items)
             .ToList();
@@ -420,7 +442,10 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
     [Fact]
     public async Task Describe_returns_the_cluster_id_leader_and_members()
     {
-        var cluster = await _client.CallUnaryAsync<DescribeReply>("/ordo.v1.Cluster/Describe", new DescribeRequest());
+        var cluster = await _rawGrpcClient.CallUnaryAsync<DescribeReply>(
+            "/ordo.v1.Cluster/Describe",
+            new DescribeRequest()
+        );
         Assert.Equal((1u, 1u), (cluster.Leader, cluster.ResponderId));
         Assert.NotEqual(Guid.Empty, Guid.Parse(cluster.ClusterId));
         Assert.Equal(
@@ -429,8 +454,9 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
         );
     }
 
-    private Task<NextReply> NextAsync(NextRequest request) =>
-        _client.CallUnaryAsync<NextReply>(ServicePath + "Next", request);
+    private Task<NextReply> CallNextRpcAsync(NextRequest request) =>
+        _rawGrpcClient.CallUnaryAsync<NextReply>(SequencesServicePath + "Next", request);
 
-    private static (long First, long Last, long Step) ToRange(NextReply reply) => (reply.First, reply.Last, reply.Step);
+    private static (long First, long Last, long Step) GetFirstLastAndStep(NextReply reply) =>
+        (reply.First, reply.Last, reply.Step);
 }

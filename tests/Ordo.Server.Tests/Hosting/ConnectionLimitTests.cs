@@ -53,7 +53,7 @@ public sealed class ConnectionLimitTests
 
     [Fact]
     public void Reads_the_file_descriptor_limit_of_the_process() =>
-        Assert.InRange(FileDescriptorBudget.Current.Limit, 256, int.MaxValue - 1);
+        Assert.InRange(FileDescriptorBudget.Current.OpenFileLimit, 256, int.MaxValue - 1);
 
     private sealed class FakeLogger : ILogger<ConnectionLimiter>
     {

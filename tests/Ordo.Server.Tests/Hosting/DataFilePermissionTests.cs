@@ -16,17 +16,20 @@ public sealed class DataFilePermissionTests
 
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
+        await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next");
         await cluster.StopMemberAsync(1);
 
-        var files = Directory.GetFiles(cluster.Members[0].Data);
+        var files = Directory.GetFiles(cluster.MemberConfigEntries[0].Data);
         Assert.NotEmpty(files);
         foreach (var file in files)
         {
             Assert.Equal((file, OwnerReadWrite), (file, File.GetUnixFileMode(file)));
         }
 
-        Assert.Equal(OwnerReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(cluster.Members[0].Data));
+        Assert.Equal(
+            OwnerReadWrite | UnixFileMode.UserExecute,
+            File.GetUnixFileMode(cluster.MemberConfigEntries[0].Data)
+        );
     }
 
     [Fact]
@@ -40,11 +43,11 @@ public sealed class DataFilePermissionTests
 
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
+        await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next");
         await cluster.StopMemberAsync(1);
-        var unrelatedFile = Path.Combine(cluster.Members[0].Data, "notes.txt");
+        var unrelatedFile = Path.Combine(cluster.MemberConfigEntries[0].Data, "notes.txt");
         File.WriteAllText(unrelatedFile, "");
-        foreach (var file in Directory.GetFiles(cluster.Members[0].Data))
+        foreach (var file in Directory.GetFiles(cluster.MemberConfigEntries[0].Data))
         {
             File.SetUnixFileMode(file, WorldReadable);
         }
@@ -52,7 +55,7 @@ public sealed class DataFilePermissionTests
         await cluster.StartMemberAsync(1);
         await cluster.StopMemberAsync(1);
 
-        foreach (var file in Directory.GetFiles(cluster.Members[0].Data))
+        foreach (var file in Directory.GetFiles(cluster.MemberConfigEntries[0].Data))
         {
             Assert.Equal(
                 (file, file == unrelatedFile ? WorldReadable : OwnerReadWrite),

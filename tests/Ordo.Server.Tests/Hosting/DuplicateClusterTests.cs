@@ -21,13 +21,13 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     private static readonly TimeSpan LongDiscoveryPeriod = TimeSpan.FromMinutes(10);
 
     private readonly TemporaryFolder _folder = new();
-    private readonly IReadOnlyList<ClusterFileMember> _members;
+    private readonly IReadOnlyList<ClusterFileMember> _memberConfigEntries;
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
-    private TlsFilePaths _tlsFiles = new("", "", "");
+    private TlsFilePaths _tlsFilePaths = new("", "", "");
 
-    public DuplicateClusterTests() => _members = TestCluster.CreateMembers(_folder, 3);
+    public DuplicateClusterTests() => _memberConfigEntries = TestCluster.CreateMemberConfigEntries(_folder, 3);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData("")]
@@ -36,24 +36,24 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     public async Task Wiped_first_member_of_a_grown_cluster_rejoins_instead_of_bootstrapping(string clusterName)
     {
         await StartMemberAsync(1, configuredMembers: 1, clusterName);
-        Assert.Equal(1, await NextIdAsync(1));
+        Assert.Equal(1, await AllocateIdWithRetryAsync(1));
         foreach (var id in new[] { 2, 3 })
         {
             await StartMemberAsync(id, configuredMembers: 3, clusterName);
-            var address = $"127.0.0.1:{_members[id - 1].PeerPort}";
+            var address = $"127.0.0.1:{_memberConfigEntries[id - 1].PeerPort}";
             await Eventually.TrueAsync($"member {id} is added", async () =>
             {
                 await GetMemberHost(1)
                     .AddMemberAsync(Principal.System, address, isLearner: false, Eventually.DefaultTimeout);
                 return GetMemberHost(id).BootstrapState == BootstrapState.Bootstrapped;
             });
-            Assert.Equal(id, await NextIdAsync(id));
+            Assert.Equal(id, await AllocateIdWithRetryAsync(id));
         }
 
         await Eventually.TrueAsync("all members vote", async () =>
             (await GetMemberHost(1).GetClusterStatusAsync()).Members.All(member => member.IsVoter)
         );
-        await StopAndWipeAsync(1);
+        await StopMemberAndDeleteDataAsync(1);
         await StartMemberAsync(1, configuredMembers: 1, clusterName, LongDiscoveryPeriod);
         await WaitForBootstrapStateAsync(1, BootstrapState.DataLost);
 
@@ -73,7 +73,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
                 )
                 is null
         );
-        Assert.Equal(4, await NextIdAsync(1));
+        Assert.Equal(4, await AllocateIdWithRetryAsync(1));
     }
 
     [Theory]
@@ -82,25 +82,25 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     [Tier(TestTier.Integration)]
     public async Task Cluster_bootstrapped_while_the_original_was_down_stops_permanently(bool isSecure)
     {
-        _tlsFiles = isSecure ? CreateCertificates() : _tlsFiles;
+        _tlsFilePaths = isSecure ? WriteCaAndMemberCertificate() : _tlsFilePaths;
         await BootstrapThreeMembersAsync();
         await StopMemberAsync(2);
         await StopMemberAsync(3);
-        await StopAndWipeAsync(1);
+        await StopMemberAndDeleteDataAsync(1);
         await StartMemberAsync(1, configuredMembers: 1);
-        Assert.Equal(1, await NextIdAsync(1));
+        Assert.Equal(1, await AllocateIdWithRetryAsync(1));
 
         await StartMemberAsync(2, configuredMembers: 3);
         await StartMemberAsync(3, configuredMembers: 3);
         await WaitForBootstrapStateAsync(1, BootstrapState.DuplicateCluster);
-        await AssertStoppedAsync(1);
-        Assert.Equal(2, await NextIdAsync(2));
+        await AssertRejectsWritesAndReadsAsync(1);
+        Assert.Equal(2, await AllocateIdWithRetryAsync(2));
 
         await StopMemberAsync(2);
         await StopMemberAsync(3);
         await StopMemberAsync(1);
         await StartMemberAsync(1, configuredMembers: 1);
-        await AssertStoppedAsync(1);
+        await AssertRejectsWritesAndReadsAsync(1);
     }
 
     [Fact]
@@ -117,18 +117,18 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         foreach (var id in new[] { 1, 2, 3 })
         {
             await WaitForBootstrapStateAsync(id, BootstrapState.DuplicateCluster);
-            await AssertStoppedAsync(id);
+            await AssertRejectsWritesAndReadsAsync(id);
         }
     }
 
     [Fact]
     public async Task A_peer_without_a_certificate_cannot_stop_a_secured_cluster()
     {
-        _tlsFiles = CreateCertificates();
+        _tlsFilePaths = WriteCaAndMemberCertificate();
         await StartMemberAsync(1, configuredMembers: 1);
-        Assert.Equal(1, await NextIdAsync(1));
+        Assert.Equal(1, await AllocateIdWithRetryAsync(1));
         await SendHandshakeOfOlderClusterAsync(1);
-        Assert.Equal(2, await NextIdAsync(1));
+        Assert.Equal(2, await AllocateIdWithRetryAsync(1));
     }
 
     [Fact]
@@ -140,11 +140,13 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             Enumerable
                 .Range(1, 2)
                 .All(id =>
-                    ((IPeerHost)GetMemberHost(3)).BeginHandshake(new MemberId(id)).LastSeenIncarnation?.Incarnation > 0
+                    ((IPeerHost)GetMemberHost(3))
+                        .CreateOutgoingHandshake(new MemberId(id))
+                        .LastSeenReceiverIncarnation?.Incarnation > 0
                 )
         );
-        await StopAndWipeAsync(1);
-        await StopAndWipeAsync(2);
+        await StopMemberAndDeleteDataAsync(1);
+        await StopMemberAndDeleteDataAsync(2);
         await StartMemberAsync(1, configuredMembers: 3, "orders");
         await StartMemberAsync(2, configuredMembers: 3, "orders");
         await WaitForBootstrapStateAsync(1, BootstrapState.DataLost);
@@ -157,16 +159,16 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         await BootstrapThreeMembersAsync();
         await StopMemberAsync(1);
         await using var hosts = new EmbeddedHostHarness();
-        var host = hosts.Build(configure: options =>
+        var host = hosts.BuildHost(configure: options =>
         {
-            options.Members.Add(_members[0] with { Data = "empty" });
+            options.Members.Add(_memberConfigEntries[0] with { Data = "empty" });
             options.DiscoveryPeriod = LongDiscoveryPeriod;
         });
-        await host.StartAsync(Cancellation).WaitAsync(Eventually.DefaultTimeout, Cancellation);
+        await host.StartAsync(TestCancellationToken).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
 
-        var cluster = await EmbeddedHostHarness.GetClient(host).DescribeClusterAsync(Cancellation);
+        var cluster = await EmbeddedHostHarness.GetOrdoClient(host).DescribeClusterAsync(TestCancellationToken);
         Assert.Null(cluster.Id);
-        Assert.Equal(2, await NextIdAsync(2));
+        Assert.Equal(2, await AllocateIdWithRetryAsync(2));
     }
 
     [Fact]
@@ -174,9 +176,12 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     {
         await using var hosts = new EmbeddedHostHarness();
         var host = await hosts
-            .StartAsync(configure: options => options.DiscoveryPeriod = LongDiscoveryPeriod)
-            .WaitAsync(Eventually.DefaultTimeout, Cancellation);
-        Assert.Equal(1, await EmbeddedHostHarness.GetClient(host).GetSequence("orders").NextAsync(Cancellation));
+            .StartHostAsync(configure: options => options.DiscoveryPeriod = LongDiscoveryPeriod)
+            .WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
+        Assert.Equal(
+            1,
+            await EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders").NextAsync(TestCancellationToken)
+        );
     }
 
     public async ValueTask DisposeAsync()
@@ -198,29 +203,29 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         var options = new OrdoMemberOptions
         {
             MemberId = id,
-            Members = [.. _members.Take(configuredMembers)],
-            DataDirectory = _members[id - 1].Data,
+            Members = [.. _memberConfigEntries.Take(configuredMembers)],
+            DataDirectory = _memberConfigEntries[id - 1].Data,
             Bootstrap = true,
             ClusterName = clusterName,
             DiscoveryPeriod = discoveryPeriod,
             ElectionTimeoutMin = TimeSpan.FromMilliseconds(500),
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(1500),
-            TlsFiles = _tlsFiles,
+            TlsFiles = _tlsFilePaths,
         };
         _runningServers[id] = OrdoServer.Build(options, NullLoggerFactory.Instance);
-        await _runningServers[id].StartAsync(Cancellation);
+        await _runningServers[id].StartAsync(TestCancellationToken);
     }
 
     private async Task BootstrapThreeMembersAsync(string clusterName = "")
     {
-        foreach (var member in _members)
+        foreach (var member in _memberConfigEntries)
         {
             await StartMemberAsync(member.Id, configuredMembers: 3, clusterName);
         }
 
-        foreach (var member in _members)
+        foreach (var member in _memberConfigEntries)
         {
-            Assert.Equal(1, await NextIdAsync(member.Id, idempotencyKey: "first"));
+            Assert.Equal(1, await AllocateIdWithRetryAsync(member.Id, idempotencyKey: "first"));
         }
     }
 
@@ -230,17 +235,17 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         await server!.DisposeAsync();
     }
 
-    private async Task StopAndWipeAsync(int id)
+    private async Task StopMemberAndDeleteDataAsync(int id)
     {
         await StopMemberAsync(id);
-        Directory.Delete(_members[id - 1].Data, recursive: true);
+        Directory.Delete(_memberConfigEntries[id - 1].Data, recursive: true);
     }
 
     private Task WaitForBootstrapStateAsync(int id, BootstrapState state) =>
         Eventually.TrueAsync($"member {id} is in the state {state}", () => GetMemberHost(id).BootstrapState == state);
 
     /// <summary>Retries with one idempotency key until the member issues a number.</summary>
-    private async Task<long> NextIdAsync(int id, string? idempotencyKey = null)
+    private async Task<long> AllocateIdWithRetryAsync(int id, string? idempotencyKey = null)
     {
         var command = new NextIdsCommand("orders", IdempotencyKey: idempotencyKey ?? $"{Guid.NewGuid()}");
         CommandOutcome outcome = default;
@@ -253,7 +258,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         return outcome.Result.FirstIdOrOffset;
     }
 
-    private async Task AssertStoppedAsync(int id)
+    private async Task AssertRejectsWritesAndReadsAsync(int id)
     {
         var write = await GetMemberHost(id)
             .SubmitAsync(Principal.System, new NextIdsCommand("orders"), session: null, Eventually.DefaultTimeout);
@@ -271,7 +276,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             to,
             directoryIds[from],
             ClusterConfiguration.CreateInitial(Guid.NewGuid(), directoryIds),
-            IsSecure: true
+            SenderSupportsTls: true
         )
         {
             ClusterOrigin = new ClusterOrigin(CreatedAtUnixMs: 1, WasCreatedByBootstrap: true),
@@ -281,13 +286,13 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         HandshakeCodec.Write(frame, handshake);
 
         using var client = new TcpClient();
-        await client.ConnectAsync(IPAddress.Loopback, _members[id - 1].PeerPort, Cancellation);
-        await client.GetStream().WriteAsync(frame.WrittenMemory, Cancellation);
-        await client.GetStream().ReadExactlyAsync(new byte[1], Cancellation); // The member responds after deciding.
+        await client.ConnectAsync(IPAddress.Loopback, _memberConfigEntries[id - 1].PeerPort, TestCancellationToken);
+        await client.GetStream().WriteAsync(frame.WrittenMemory, TestCancellationToken);
+        await client.GetStream().ReadExactlyAsync(new byte[1], TestCancellationToken); // The member responds after deciding.
     }
 
     /// <summary>Writes a CA and one certificate that all members use.</summary>
-    private TlsFilePaths CreateCertificates()
+    private TlsFilePaths WriteCaAndMemberCertificate()
     {
         var now = DateTimeOffset.UtcNow;
         using var caKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -306,7 +311,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
 
         var files = new TlsFilePaths(_folder["member.pem"], _folder["member.key"], _folder["ca.pem"]);
         File.WriteAllText(files.CertificatePath, certificate.ExportCertificatePem());
-        File.WriteAllText(files.KeyPath, key.ExportPkcs8PrivateKeyPem());
+        File.WriteAllText(files.PrivateKeyPath, key.ExportPkcs8PrivateKeyPem());
         File.WriteAllText(files.CaPath, ca.ExportCertificatePem());
         return files;
     }

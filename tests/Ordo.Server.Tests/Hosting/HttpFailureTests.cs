@@ -5,37 +5,37 @@ namespace Ordo.Server.Tests.Hosting;
 /// <summary>The two kinds of failure as callers see them, on real ports and with real members.</summary>
 public sealed class HttpFailureTests
 {
-    private static readonly TimeSpan ShortDeadline = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ShortRequestDeadline = TimeSpan.FromMilliseconds(100);
 
     [Fact]
     public async Task Without_a_quorum_requests_get_503_but_local_reads_and_status_work()
     {
         await using var cluster = new TestCluster(3)
         {
-            ConfigureOptions = options => options with { RequestDeadline = ShortDeadline },
+            ConfigureOptions = options => options with { RequestDeadline = ShortRequestDeadline },
         };
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
+        var api = cluster.CreateApiClient(1);
         var unavailable = await api.PostAsync("/v1/sequences/a/next");
         Assert.Equal(
             (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
-        Assert.Contains("No leader", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
+        Assert.Contains("No leader", (string?)unavailable.BodyJson["detail"], StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await api.GetAsync("/v1/sequences")).Status);
         Assert.Equal("""{"sequences":[]}""", (await api.GetAsync("/v1/sequences?read=local")).BodyText);
         var readiness = await api.GetAsync("/health/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
         Assert.Equal(
             "No majority of the members answered this one within 1500 ms, so it cannot serve. /v1/cluster shows which members it hears of.",
-            (string?)readiness.Json["detail"]
+            (string?)readiness.BodyJson["detail"]
         );
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);
         var status = await api.GetAsync("/v1/cluster");
-        Assert.Equal((HttpStatusCode.OK, null), (status.Status, status.Json["leader"]));
+        Assert.Equal((HttpStatusCode.OK, null), (status.Status, status.BodyJson["leader"]));
         Assert.Equal(
             ["unreachable", "unreachable"],
-            status.Json["members"]!.AsArray().Skip(1).Select(member => (string?)member!["role"])
+            status.BodyJson["members"]!.AsArray().Skip(1).Select(member => (string?)member!["role"])
         );
     }
 
@@ -52,7 +52,7 @@ public sealed class HttpFailureTests
                 },
         };
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
+        var api = cluster.CreateApiClient(1);
         var requests = Enumerable.Range(0, 6).Select(_ => api.PostAsync("/v1/sequences/a/next")).ToList();
         var first = await Task.WhenAny(requests);
         var unavailable = await first;
@@ -60,11 +60,11 @@ public sealed class HttpFailureTests
             (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
-        Assert.StartsWith("Busy: 5 commands wait", (string?)unavailable.Json["detail"], StringComparison.Ordinal);
+        Assert.StartsWith("Busy: 5 commands wait", (string?)unavailable.BodyJson["detail"], StringComparison.Ordinal);
 
         await cluster.StartMemberAsync(2);
         var responses = await Task.WhenAll(requests.Where(task => task != first));
-        Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => (int)response.Json["first"]!).Order());
+        Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => (int)response.BodyJson["first"]!).Order());
     }
 
     [Fact]
@@ -77,29 +77,31 @@ public sealed class HttpFailureTests
             ConfigureOptions = options =>
                 options with
                 {
-                    RequestDeadline = ShortDeadline,
-                    ElectionTimeoutMin = 30 * ShortDeadline,
-                    ElectionTimeoutMax = 40 * ShortDeadline,
+                    RequestDeadline = ShortRequestDeadline,
+                    ElectionTimeoutMin = 30 * ShortRequestDeadline,
+                    ElectionTimeoutMax = 40 * ShortRequestDeadline,
                 },
         };
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2));
-        var leader = await WaitForLeaderAsync(cluster);
+        var leader = await WaitForLeaderIdAsync(cluster);
         var follower = 3 - leader;
         await cluster.StopMemberAsync(follower);
 
-        var timedOut = await cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
+        var timedOut = await cluster
+            .CreateApiClient(leader)
+            .PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
         Assert.Equal((HttpStatusCode.GatewayTimeout, "outcome-unknown"), (timedOut.Status, timedOut.ErrorCode));
-        Assert.Contains("same key", (string?)timedOut.Json["detail"], StringComparison.Ordinal);
+        Assert.Contains("same key", (string?)timedOut.BodyJson["detail"], StringComparison.Ordinal);
 
         await cluster.StartMemberAsync(follower);
         var retried = await RetryUntilOkAsync(() =>
-            cluster.CreateClient(follower).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"))
+            cluster.CreateApiClient(follower).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"))
         );
-        Assert.Equal((1, 1), ((int)retried.Json["first"]!, (int)retried.Json["last"]!));
+        Assert.Equal((1, 1), ((int)retried.BodyJson["first"]!, (int)retried.BodyJson["last"]!));
         var second = await RetryUntilOkAsync(() =>
-            cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k2"))
+            cluster.CreateApiClient(leader).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k2"))
         );
-        Assert.Equal(2, (int)second.Json["first"]!);
+        Assert.Equal(2, (int)second.BodyJson["first"]!);
     }
 
     [Fact]
@@ -109,9 +111,15 @@ public sealed class HttpFailureTests
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
         for (var id = 1; id <= 3; id++)
         {
-            Assert.Equal(id, (int)(await cluster.CreateClient(id).PostAsync("/v1/sequences/a/next")).Json["first"]!);
-            Assert.Equal(id, (int)(await cluster.CreateClient(4 - id).GetAsync("/v1/sequences/a")).Json["last"]!);
-            await RetryUntilOkAsync(() => cluster.CreateClient(id).GetAsync("/health/ready"));
+            Assert.Equal(
+                id,
+                (int)(await cluster.CreateApiClient(id).PostAsync("/v1/sequences/a/next")).BodyJson["first"]!
+            );
+            Assert.Equal(
+                id,
+                (int)(await cluster.CreateApiClient(4 - id).GetAsync("/v1/sequences/a")).BodyJson["last"]!
+            );
+            await RetryUntilOkAsync(() => cluster.CreateApiClient(id).GetAsync("/health/ready"));
         }
     }
 
@@ -120,27 +128,29 @@ public sealed class HttpFailureTests
     {
         await using var cluster = new TestCluster(3);
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
-        await WaitForLeaderAsync(cluster);
+        await WaitForLeaderIdAsync(cluster);
         for (var round = 1; round <= 20; round++)
         {
             var key = $"round-{round}";
             var responses = await Task.WhenAll(
                 Enumerable
                     .Range(1, 3)
-                    .Select(id => cluster.CreateClient(id).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", key)))
+                    .Select(id =>
+                        cluster.CreateApiClient(id).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", key))
+                    )
             );
-            Assert.Equal([round, round, round], responses.Select(response => (int)response.Json["first"]!));
+            Assert.Equal([round, round, round], responses.Select(response => (int)response.BodyJson["first"]!));
             Assert.Equal(2, responses.Count(response => response.GetHeader("Ordo-Repeated") == "true"));
         }
     }
 
-    private static async Task<int> WaitForLeaderAsync(TestCluster cluster)
+    private static async Task<int> WaitForLeaderIdAsync(TestCluster cluster)
     {
-        await RetryUntilOkAsync(() => cluster.CreateClient(1).GetAsync("/v1/sequences"));
-        return (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
+        await RetryUntilOkAsync(() => cluster.CreateApiClient(1).GetAsync("/v1/sequences"));
+        return (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
     }
 
-    private static async Task<TestResponse> RetryUntilOkAsync(Func<Task<TestResponse>> request)
+    private static async Task<TestHttpResponse> RetryUntilOkAsync(Func<Task<TestHttpResponse>> request)
     {
         while (true)
         {

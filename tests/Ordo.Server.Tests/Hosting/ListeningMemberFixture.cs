@@ -10,7 +10,7 @@ public sealed class ListeningMemberFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await _cluster.StartMemberAsync(1);
-        Api = _cluster.CreateClient(1);
+        Api = _cluster.CreateApiClient(1);
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

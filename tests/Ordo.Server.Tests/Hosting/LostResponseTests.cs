@@ -5,29 +5,29 @@ namespace Ordo.Server.Tests.Hosting;
 /// <summary>The client library and a real member, between which an answer is lost.</summary>
 public sealed class LostResponseTests
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Ids_retried_after_a_lost_response_are_not_marked_as_replayed()
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
-        await using var proxy = new ResponseDroppingProxy(cluster.Members[0].ApiPort);
+        var api = cluster.CreateApiClient(1);
+        await using var proxy = new ResponseDroppingProxy(cluster.MemberConfigEntries[0].ApiPort);
         await using var client = new OrdoClient(
             new OrdoClientOptions
             {
-                Endpoints = [proxy.Address],
+                Endpoints = [proxy.ListenAddress],
                 Timeout = TimeSpan.FromMinutes(1),
                 StallTimeout = TimeSpan.FromMinutes(1),
             }
         );
         var invoices = client.GetSequence("invoices");
-        Assert.Equal(1, await invoices.NextAsync(Cancellation));
+        Assert.Equal(1, await invoices.NextAsync(TestCancellationToken));
 
         proxy.StartDroppingResponses();
-        var pending = invoices.NextAsync(1, "order-1", Cancellation).AsTask();
-        while ((long)(await api.GetAsync("/v1/sequences/invoices")).Json["last"]! < 2)
+        var pending = invoices.NextAsync(1, "order-1", TestCancellationToken).AsTask();
+        while ((long)(await api.GetAsync("/v1/sequences/invoices")).BodyJson["last"]! < 2)
         {
             // The member has not given the id yet.
         }
@@ -35,6 +35,6 @@ public sealed class LostResponseTests
         proxy.BreakConnections();
         var issued = await pending;
         Assert.Equal((2, false), (issued.First, issued.IsReplayed));
-        Assert.Equal(issued with { IsReplayed = true }, await invoices.NextAsync(1, "order-1", Cancellation));
+        Assert.Equal(issued with { IsReplayed = true }, await invoices.NextAsync(1, "order-1", TestCancellationToken));
     }
 }

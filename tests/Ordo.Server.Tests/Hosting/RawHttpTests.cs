@@ -22,13 +22,13 @@ public sealed class RawHttpTests
     )]
     public async Task Malformed_request_gets_400(string request)
     {
-        await using var cluster = await StartSingleMemberAsync();
+        await using var cluster = await StartSingleMemberClusterAsync();
         Assert.StartsWith(
             "HTTP/1.1 400 ",
-            await SendRawAsync(cluster.Members[0].ApiPort, request),
+            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request),
             StringComparison.Ordinal
         );
-        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next")).Status);
     }
 
     [Theory]
@@ -40,12 +40,12 @@ public sealed class RawHttpTests
         int lineBytes
     )
     {
-        await using var cluster = await StartSingleMemberAsync();
+        await using var cluster = await StartSingleMemberClusterAsync();
         var request =
             $"GET /{new string('a', lineBytes)} HTTP/1.1\r\nHost: localhost\r\nX-Long: {new string('b', headerBytes)}\r\n\r\n";
         Assert.StartsWith(
             expectedStatusLine,
-            await SendRawAsync(cluster.Members[0].ApiPort, request),
+            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request),
             StringComparison.Ordinal
         );
     }
@@ -53,12 +53,12 @@ public sealed class RawHttpTests
     [Fact]
     public async Task Accepts_an_empty_chunked_body()
     {
-        await using var cluster = await StartSingleMemberAsync();
+        await using var cluster = await StartSingleMemberClusterAsync();
         const string Request =
             "POST /v1/sequences/a/next HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: text/plain\r\n\r\n0\r\n\r\n";
         Assert.EndsWith(
             """{"name":"a","first":1,"last":1}""",
-            await SendRawAsync(cluster.Members[0].ApiPort, Request),
+            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, Request),
             StringComparison.Ordinal
         );
     }
@@ -66,11 +66,11 @@ public sealed class RawHttpTests
     [Fact]
     public async Task Rejects_a_chunked_body_over_the_size_limit()
     {
-        await using var cluster = await StartSingleMemberAsync();
+        await using var cluster = await StartSingleMemberClusterAsync();
         var request =
             "PUT /v1/sequences/a HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\nTransfer-Encoding: chunked\r\nContent-Type: application/json\r\n\r\n"
             + $"10001\r\n{new string(' ', 0x10001)}\r\n0\r\n\r\n";
-        var response = await SendRawAsync(cluster.Members[0].ApiPort, request);
+        var response = await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request);
         Assert.StartsWith("HTTP/1.1 413 ", response, StringComparison.Ordinal);
         Assert.Contains("A body must be at most 65536 bytes.", response, StringComparison.Ordinal);
     }
@@ -89,17 +89,17 @@ public sealed class RawHttpTests
     [InlineData("/v1/sequences/a/keys/k")]
     public async Task HEAD_returns_the_same_headers_as_GET_and_no_body(string path)
     {
-        await using var cluster = await StartSingleMemberAsync();
-        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
-        var (headers, body) = SplitResponse(
-            await SendRawAsync(
-                cluster.Members[0].ApiPort,
+        await using var cluster = await StartSingleMemberClusterAsync();
+        await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next", ("Idempotency-Key", "k"));
+        var (headers, body) = SplitHeadersAndBody(
+            await SendRawAndReadUntilClosedAsync(
+                cluster.MemberConfigEntries[0].ApiPort,
                 $"HEAD {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
             )
         );
-        var (getHeaders, getBody) = SplitResponse(
-            await SendRawAsync(
-                cluster.Members[0].ApiPort,
+        var (getHeaders, getBody) = SplitHeadersAndBody(
+            await SendRawAndReadUntilClosedAsync(
+                cluster.MemberConfigEntries[0].ApiPort,
                 $"GET {path} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n"
             )
         );
@@ -114,8 +114,8 @@ public sealed class RawHttpTests
     [InlineData("OPTIONS * HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n")]
     public async Task A_health_check_may_use_OPTIONS(string request)
     {
-        await using var cluster = await StartSingleMemberAsync();
-        var response = await SendRawAsync(cluster.Members[0].ApiPort, request);
+        await using var cluster = await StartSingleMemberClusterAsync();
+        var response = await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request);
         Assert.StartsWith("HTTP/1.1 200 ", response, StringComparison.Ordinal);
     }
 
@@ -124,7 +124,10 @@ public sealed class RawHttpTests
     {
         await using var cluster = new TestCluster(3);
         await cluster.StartMemberAsync(1);
-        var response = await SendRawAsync(cluster.Members[0].ApiPort, "OPTIONS /health/ready HTTP/1.0\r\n\r\n");
+        var response = await SendRawAndReadUntilClosedAsync(
+            cluster.MemberConfigEntries[0].ApiPort,
+            "OPTIONS /health/ready HTTP/1.0\r\n\r\n"
+        );
         Assert.StartsWith("HTTP/1.1 503 ", response, StringComparison.Ordinal);
     }
 
@@ -135,10 +138,10 @@ public sealed class RawHttpTests
     )]
     public async Task Request_without_a_path_gets_a_descriptive_error(string request, string detail)
     {
-        await using var cluster = await StartSingleMemberAsync();
+        await using var cluster = await StartSingleMemberClusterAsync();
         Assert.Contains(
             $"\"{detail}\"",
-            await SendRawAsync(cluster.Members[0].ApiPort, request),
+            await SendRawAndReadUntilClosedAsync(cluster.MemberConfigEntries[0].ApiPort, request),
             StringComparison.Ordinal
         );
     }
@@ -146,11 +149,14 @@ public sealed class RawHttpTests
     [Fact]
     public async Task Garbage_on_the_peer_port_gets_a_response_and_a_closed_connection()
     {
-        await using var cluster = await StartSingleMemberAsync();
+        await using var cluster = await StartSingleMemberClusterAsync();
         Assert.NotEmpty(
-            await SendRawAsync(cluster.Members[0].PeerPort, "GET / HTTP/1.1\r\n\r\n" + new string('x', 100))
+            await SendRawAndReadUntilClosedAsync(
+                cluster.MemberConfigEntries[0].PeerPort,
+                "GET / HTTP/1.1\r\n\r\n" + new string('x', 100)
+            )
         );
-        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next")).Status);
+        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next")).Status);
     }
 
     [Fact]
@@ -161,24 +167,24 @@ public sealed class RawHttpTests
             ConfigureOptions = options => options with { MaxConnections = 2 },
         };
         await cluster.StartMemberAsync(1);
-        using var first = await ConnectAsync(cluster.Members[0]);
-        using var second = await ConnectAsync(cluster.Members[0]);
+        using var first = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
+        using var second = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
         await AssertGetSucceedsAsync(first);
         await AssertGetSucceedsAsync(second);
-        using var third = await ConnectAsync(cluster.Members[0]);
+        using var third = await ConnectToApiPortAsync(cluster.MemberConfigEntries[0]);
         Assert.Equal(0, await third.ReceiveAsync(new byte[1], TestContext.Current.CancellationToken));
         await AssertGetSucceedsAsync(first);
         await AssertGetSucceedsAsync(second, "/metrics", "\nordo_connections_rejected_total 1\n");
     }
 
-    private static async Task<TestCluster> StartSingleMemberAsync()
+    private static async Task<TestCluster> StartSingleMemberClusterAsync()
     {
         var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         return cluster;
     }
 
-    private static (string Head, string Body) SplitResponse(string response) =>
+    private static (string Head, string Body) SplitHeadersAndBody(string response) =>
         response.Split("\r\n\r\n", 2) is [var headers, var body] ? (headers, body) : (response, "");
 
     /// <summary>
@@ -193,7 +199,7 @@ public sealed class RawHttpTests
                 && !line.StartsWith("Transfer-Encoding:", StringComparison.Ordinal)
             );
 
-    private static async Task<Socket> ConnectAsync(ClusterFileMember member)
+    private static async Task<Socket> ConnectToApiPortAsync(ClusterFileMember member)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, member.ApiPort, TestContext.Current.CancellationToken);
@@ -224,7 +230,7 @@ public sealed class RawHttpTests
     }
 
     /// <summary>Sends bytes, and gives all that is answered until the other side closes.</summary>
-    private static async Task<string> SendRawAsync(int port, string request)
+    private static async Task<string> SendRawAndReadUntilClosedAsync(int port, string request)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);

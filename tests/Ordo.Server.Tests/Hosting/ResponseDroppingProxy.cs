@@ -9,42 +9,42 @@ namespace Ordo.Server.Tests.Hosting;
 /// </summary>
 internal sealed class ResponseDroppingProxy : IAsyncDisposable
 {
-    private readonly int _memberPort;
-    private readonly TcpListener _listener = new(IPAddress.Loopback, FreePorts.AllocateTcp());
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly int _upstreamMemberPort;
+    private readonly TcpListener _listener = new(IPAddress.Loopback, TestPortAllocator.AllocateTcp());
+    private readonly CancellationTokenSource _shutdownTokenSource = new();
     private readonly Task _acceptLoopTask;
-    private TaskCompletionSource? _disconnectSignal;
+    private TaskCompletionSource? _breakConnectionsSignal;
 
     public ResponseDroppingProxy(int memberPort)
     {
-        _memberPort = memberPort;
+        _upstreamMemberPort = memberPort;
         _listener.Start();
-        _acceptLoopTask = AcceptAsync();
+        _acceptLoopTask = RunAcceptLoopAsync();
     }
 
-    public string Address => _listener.LocalEndpoint.ToString()!;
+    public string ListenAddress => _listener.LocalEndpoint.ToString()!;
 
     /// <summary>From now on nothing comes back, until <see cref="BreakConnections"/>.</summary>
     public void StartDroppingResponses() =>
-        _disconnectSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _breakConnectionsSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Breaks the connections whose answers were lost; later ones are sound.</summary>
-    public void BreakConnections() => Interlocked.Exchange(ref _disconnectSignal, null)!.SetResult();
+    public void BreakConnections() => Interlocked.Exchange(ref _breakConnectionsSignal, null)!.SetResult();
 
     public async ValueTask DisposeAsync()
     {
-        await _stopSource.CancelAsync();
+        await _shutdownTokenSource.CancelAsync();
         _listener.Dispose();
         await _acceptLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _stopSource.Dispose();
+        _shutdownTokenSource.Dispose();
     }
 
-    private async Task AcceptAsync()
+    private async Task RunAcceptLoopAsync()
     {
         var connections = new List<Task>();
-        while (!_stopSource.IsCancellationRequested)
+        while (!_shutdownTokenSource.IsCancellationRequested)
         {
-            connections.Add(ProxyConnectionAsync(await _listener.AcceptTcpClientAsync(_stopSource.Token)));
+            connections.Add(ProxyConnectionAsync(await _listener.AcceptTcpClientAsync(_shutdownTokenSource.Token)));
         }
 
         await Task.WhenAll(connections);
@@ -54,10 +54,10 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     {
         using var client = accepted;
         using var upstream = new TcpClient();
-        await upstream.ConnectAsync(IPAddress.Loopback, _memberPort, _stopSource.Token);
+        await upstream.ConnectAsync(IPAddress.Loopback, _upstreamMemberPort, _shutdownTokenSource.Token);
         var (clientStream, upstreamStream) = (client.GetStream(), upstream.GetStream());
         await Task.WhenAny(
-            clientStream.CopyToAsync(upstreamStream, _stopSource.Token),
+            clientStream.CopyToAsync(upstreamStream, _shutdownTokenSource.Token),
             ForwardResponsesAsync(upstreamStream, clientStream)
         );
     }
@@ -65,15 +65,15 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
     private async Task ForwardResponsesAsync(NetworkStream source, NetworkStream destination)
     {
         var buffer = new byte[4096];
-        while (await source.ReadAsync(buffer, _stopSource.Token) is > 0 and var count)
+        while (await source.ReadAsync(buffer, _shutdownTokenSource.Token) is > 0 and var count)
         {
-            if (Volatile.Read(ref _disconnectSignal) is { } disconnectSignal)
+            if (Volatile.Read(ref _breakConnectionsSignal) is { } disconnectSignal)
             {
-                await disconnectSignal.Task.WaitAsync(_stopSource.Token);
+                await disconnectSignal.Task.WaitAsync(_shutdownTokenSource.Token);
                 return;
             }
 
-            await destination.WriteAsync(buffer.AsMemory(0, count), _stopSource.Token);
+            await destination.WriteAsync(buffer.AsMemory(0, count), _shutdownTokenSource.Token);
         }
     }
 }

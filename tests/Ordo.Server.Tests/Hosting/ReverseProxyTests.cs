@@ -12,11 +12,11 @@ public sealed class ReverseProxyTests
     private const byte EndStreamAndHeadersFlags = 5;
 
     // Entries of the HPACK static table from RFC 7541, appendix A. The high bit means that the value is indexed too.
-    private const byte AuthorityHeaderIndex = 1;
-    private const byte PathHeaderIndex = 4;
-    private const byte MethodGet = 0x82;
-    private const byte SchemeHttps = 0x87;
-    private const byte Status200 = 0x88;
+    private const byte HpackAuthorityHeaderIndex = 1;
+    private const byte HpackPathHeaderIndex = 4;
+    private const byte HpackIndexedMethodGet = 0x82;
+    private const byte HpackIndexedSchemeHttps = 0x87;
+    private const byte HpackIndexedStatus200 = 0x88;
 
     [Fact]
     public async Task Cleartext_HTTP2_accepts_the_https_scheme()
@@ -25,21 +25,21 @@ public sealed class ReverseProxyTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         using var client = new TcpClient();
-        await client.ConnectAsync("127.0.0.1", cluster.Members[0].ApiPort, cancellation);
+        await client.ConnectAsync("127.0.0.1", cluster.MemberConfigEntries[0].ApiPort, cancellation);
         var stream = client.GetStream();
 
         byte[] fields =
         [
-            MethodGet,
-            SchemeHttps,
-            .. EncodeLiteralHeader(PathHeaderIndex, "/health/live"u8),
-            .. EncodeLiteralHeader(AuthorityHeaderIndex, "localhost"u8),
+            HpackIndexedMethodGet,
+            HpackIndexedSchemeHttps,
+            .. EncodeLiteralHeader(HpackPathHeaderIndex, "/health/live"u8),
+            .. EncodeLiteralHeader(HpackAuthorityHeaderIndex, "localhost"u8),
         ];
         byte[] request =
         [
             .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
-            .. EncodeFrame(SettingsFrameType, flags: 0, streamId: 0, []),
-            .. EncodeFrame(HeadersFrameType, EndStreamAndHeadersFlags, streamId: 1, fields),
+            .. EncodeHttp2Frame(SettingsFrameType, flags: 0, streamId: 0, []),
+            .. EncodeHttp2Frame(HeadersFrameType, EndStreamAndHeadersFlags, streamId: 1, fields),
         ];
         await stream.WriteAsync(request, cancellation);
 
@@ -52,12 +52,12 @@ public sealed class ReverseProxyTests
             await stream.ReadExactlyAsync(payload, cancellation);
         } while (header[3] is not (HeadersFrameType or ResetStreamFrameType));
 
-        Assert.Equal((HeadersFrameType, Status200), (header[3], payload[0]));
+        Assert.Equal((HeadersFrameType, HpackIndexedStatus200), (header[3], payload[0]));
     }
 
     private static byte[] EncodeLiteralHeader(byte nameIndex, ReadOnlySpan<byte> value) =>
         [nameIndex, (byte)value.Length, .. value];
 
-    private static byte[] EncodeFrame(byte type, byte flags, byte streamId, byte[] payload) =>
+    private static byte[] EncodeHttp2Frame(byte type, byte flags, byte streamId, byte[] payload) =>
         [0, 0, (byte)payload.Length, type, flags, 0, 0, 0, streamId, .. payload];
 }

@@ -14,34 +14,34 @@ namespace Ordo.Server.Tests.Hosting;
 /// <summary>A member with a certificate: what its API port speaks, and what stops its start.</summary>
 public sealed class ServerTlsTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
-    private readonly ECDsa _privateKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+    private readonly TemporaryFolder _temporaryFolder = new();
+    private readonly ECDsa _serverPrivateKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     public void Dispose()
     {
-        _privateKey.Dispose();
-        _directory.Dispose();
+        _serverPrivateKey.Dispose();
+        _temporaryFolder.Dispose();
     }
 
     [Fact]
     public async Task REST_and_gRPC_share_one_TLS_port_that_rejects_cleartext()
     {
         using var root = CreateCa();
-        using var certificate = IssueCertificate(root);
+        using var certificate = IssueServerCertificate(root);
         var files = WriteTlsFiles(
             certificate.ExportCertificatePem() + "\n" + root.ExportCertificatePem(),
-            _privateKey.ExportPkcs8PrivateKeyPem()
+            _serverPrivateKey.ExportPkcs8PrivateKeyPem()
         );
         await using var cluster = new TestCluster(1)
         {
             ConfigureOptions = options => options with { TlsFiles = files },
         };
         await cluster.StartMemberAsync(1);
-        var address = new Uri($"https://127.0.0.1:{cluster.Members[0].ApiPort}");
+        var address = new Uri($"https://127.0.0.1:{cluster.MemberConfigEntries[0].ApiPort}");
 
-        using var client = new HttpClient(new SocketsHttpHandler { SslOptions = CreateSslOptions(root) })
+        using var client = new HttpClient(new SocketsHttpHandler { SslOptions = CreateClientSslOptions(root) })
         {
             BaseAddress = address,
         };
@@ -52,7 +52,7 @@ public sealed class ServerTlsTests : IDisposable
                 Version = version,
                 VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             };
-            using var response = await client.SendAsync(request, Cancellation);
+            using var response = await client.SendAsync(request, TestCancellationToken);
             Assert.Equal((HttpStatusCode.OK, version), (response.StatusCode, response.Version));
         }
 
@@ -60,7 +60,7 @@ public sealed class ServerTlsTests : IDisposable
             address,
             new GrpcChannelOptions
             {
-                HttpHandler = new SocketsHttpHandler { SslOptions = CreateSslOptions(root) },
+                HttpHandler = new SocketsHttpHandler { SslOptions = CreateClientSslOptions(root) },
                 DisposeHttpClient = true,
             }
         );
@@ -69,7 +69,7 @@ public sealed class ServerTlsTests : IDisposable
             (
                 await new Sequences.SequencesClient(channel).NextAsync(
                     new NextRequest { Name = "a" },
-                    cancellationToken: Cancellation
+                    cancellationToken: TestCancellationToken
                 )
             ).First
         );
@@ -77,7 +77,7 @@ public sealed class ServerTlsTests : IDisposable
         var failure = await Assert.ThrowsAsync<RpcException>(async () =>
             await new Sequences.SequencesClient(cleartextChannel).NextAsync(
                 new NextRequest { Name = "a" },
-                cancellationToken: Cancellation
+                cancellationToken: TestCancellationToken
             )
         );
         // The status code depends on whether the client sees the closed connection while it writes or while it reads.
@@ -85,7 +85,7 @@ public sealed class ServerTlsTests : IDisposable
         Assert.NotNull(failure.Status.DebugException); // A status that the server sent has none.
         var next = await new Sequences.SequencesClient(channel).NextAsync(
             new NextRequest { Name = "a" },
-            cancellationToken: Cancellation
+            cancellationToken: TestCancellationToken
         );
         Assert.Equal(4, next.First);
     }
@@ -106,24 +106,24 @@ public sealed class ServerTlsTests : IDisposable
             DateTimeOffset.UtcNow.AddDays(3)
         );
         using var otherKey = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var (pem, key) = (certificate.ExportCertificatePem(), _privateKey.ExportPkcs8PrivateKeyPem());
-        var encrypted = _privateKey.ExportEncryptedPkcs8PrivateKeyPem(
+        var (pem, key) = (certificate.ExportCertificatePem(), _serverPrivateKey.ExportPkcs8PrivateKeyPem());
+        var encrypted = _serverPrivateKey.ExportEncryptedPkcs8PrivateKeyPem(
             "secret",
             new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1000)
         );
 
         AssertStartupFails(
-            new TlsFilePaths(_directory["none.pem"], WriteTlsFiles(pem, key).KeyPath, ""),
+            new TlsFilePaths(_temporaryFolder["none.pem"], WriteTlsFiles(pem, key).PrivateKeyPath, ""),
             "tls:certificate is ",
             "there is no such file."
         );
         AssertStartupFails(
-            new TlsFilePaths(WriteTlsFiles(pem, key).CertificatePath, _directory["none.pem"], ""),
+            new TlsFilePaths(WriteTlsFiles(pem, key).CertificatePath, _temporaryFolder["none.pem"], ""),
             "tls:key is ",
             "there is no such file."
         );
         AssertStartupFails(
-            new TlsFilePaths(_directory.Path, WriteTlsFiles(pem, key).KeyPath, ""),
+            new TlsFilePaths(_temporaryFolder.Path, WriteTlsFiles(pem, key).PrivateKeyPath, ""),
             "tls:certificate is ",
             "it cannot be read: "
         );
@@ -147,7 +147,7 @@ public sealed class ServerTlsTests : IDisposable
         AssertStartupFails(
             WriteTlsFiles(pem, key) with
             {
-                CaPath = _directory["none.pem"],
+                CaPath = _temporaryFolder["none.pem"],
             },
             "tls:ca is ",
             "there is no such file."
@@ -179,7 +179,7 @@ public sealed class ServerTlsTests : IDisposable
             serialNumber: [1]
         );
 
-        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _privateKey.ExportPkcs8PrivateKeyPem());
+        var files = WriteTlsFiles(certificate.ExportCertificatePem(), _serverPrivateKey.ExportPkcs8PrivateKeyPem());
         AssertStartupFails(files, "tls:certificate is ", "Use a certificate with an RSA or ECDSA key.");
     }
 
@@ -189,16 +189,16 @@ public sealed class ServerTlsTests : IDisposable
         var now = DateTimeOffset.UtcNow;
         using var old = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(1));
         using var renewed = CreateSelfSignedCertificate(now.AddDays(-1), now.AddDays(10));
-        var files = WriteTlsFiles(old.ExportCertificatePem(), _privateKey.ExportPkcs8PrivateKeyPem());
+        var files = WriteTlsFiles(old.ExportCertificatePem(), _serverPrivateKey.ExportPkcs8PrivateKeyPem());
         var time = new FakeTimeProvider(now);
-        var loaded = ServerCertificate.Load(files, NullLoggerFactory.Instance, time)!;
+        var loaded = ReloadingCertificateProvider.Load(files, NullLoggerFactory.Instance, time)!;
 
         ReplaceCertificate("not readable yet");
-        Assert.True(loaded.Current.ExpiresAt < now.AddDays(2));
+        Assert.True(loaded.Current.OwnCertificateExpiresAt < now.AddDays(2));
         ReplaceCertificate(renewed.ExportCertificatePem());
-        Assert.True(loaded.Current.ExpiresAt < now.AddDays(2));
-        time.Advance(ServerCertificate.ReloadRetryInterval);
-        Assert.True(loaded.Current.ExpiresAt > now.AddDays(2));
+        Assert.True(loaded.Current.OwnCertificateExpiresAt < now.AddDays(2));
+        time.Advance(ReloadingCertificateProvider.ReloadRetryInterval);
+        Assert.True(loaded.Current.OwnCertificateExpiresAt > now.AddDays(2));
 
         void ReplaceCertificate(string content)
         {
@@ -213,7 +213,7 @@ public sealed class ServerTlsTests : IDisposable
         var options = new OrdoMemberOptions
         {
             MemberId = 1,
-            Members = [.. TestCluster.CreateMembers(directory, 1)],
+            Members = [.. TestCluster.CreateMemberConfigEntries(directory, 1)],
             DataDirectory = directory.Path,
             TlsFiles = files,
         };
@@ -226,21 +226,25 @@ public sealed class ServerTlsTests : IDisposable
 
     private TlsFilePaths WriteTlsFiles(string certificate, string key)
     {
-        var files = new TlsFilePaths(_directory[$"{Guid.NewGuid()}.pem"], _directory[$"{Guid.NewGuid()}.pem"], "");
+        var files = new TlsFilePaths(
+            _temporaryFolder[$"{Guid.NewGuid()}.pem"],
+            _temporaryFolder[$"{Guid.NewGuid()}.pem"],
+            ""
+        );
         File.WriteAllText(files.CertificatePath, certificate);
-        File.WriteAllText(files.KeyPath, key);
+        File.WriteAllText(files.PrivateKeyPath, key);
         return files;
     }
 
     private X509Certificate2 CreateSelfSignedCertificate(DateTimeOffset notBefore, DateTimeOffset notAfter) =>
-        new CertificateRequest("CN=localhost", _privateKey, HashAlgorithmName.SHA256).CreateSelfSigned(
+        new CertificateRequest("CN=localhost", _serverPrivateKey, HashAlgorithmName.SHA256).CreateSelfSigned(
             notBefore,
             notAfter
         );
 
-    private X509Certificate2 IssueCertificate(X509Certificate2 issuer)
+    private X509Certificate2 IssueServerCertificate(X509Certificate2 issuer)
     {
-        var request = new CertificateRequest("CN=localhost", _privateKey, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest("CN=localhost", _serverPrivateKey, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
@@ -267,7 +271,7 @@ public sealed class ServerTlsTests : IDisposable
         return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 
-    private static SslClientAuthenticationOptions CreateSslOptions(X509Certificate2 root) =>
+    private static SslClientAuthenticationOptions CreateClientSslOptions(X509Certificate2 root) =>
         new()
         {
             CertificateChainPolicy = new X509ChainPolicy

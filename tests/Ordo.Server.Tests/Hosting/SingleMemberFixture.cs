@@ -22,7 +22,7 @@ public sealed class SingleMemberFixture : IAsyncLifetime
     /// <inheritdoc cref="ElectionTimeoutMin"/>
     internal static readonly TimeSpan ElectionTimeoutMax = TimeSpan.FromSeconds(10);
 
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _temporaryDataFolder = new();
     private OrdoServer? _server;
 
     internal ILoggerFactory LoggerFactory { get; init; } = NullLoggerFactory.Instance;
@@ -40,7 +40,7 @@ public sealed class SingleMemberFixture : IAsyncLifetime
             {
                 MemberId = 1,
                 Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
-                DataDirectory = _directory.Path,
+                DataDirectory = _temporaryDataFolder.Path,
                 Bootstrap = true,
                 DiscoveryPeriod = TimeSpan.Zero,
                 ElectionTimeoutMin = ElectionTimeoutMin,
@@ -51,7 +51,7 @@ public sealed class SingleMemberFixture : IAsyncLifetime
             web => web.UseTestServer()
         );
         await _server.StartAsync();
-        await _server.Started;
+        await _server.MemberStartedTask;
         Api = new TestApiClient(((TestServer)_server.Services.GetRequiredService<IServer>()).CreateClient());
         await Eventually.TrueAsync("the member has elected itself and is ready", async () =>
             (await Api.GetAsync("/health/ready")).Status == HttpStatusCode.OK
@@ -61,6 +61,6 @@ public sealed class SingleMemberFixture : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await _server!.DisposeAsync();
-        _directory.Dispose();
+        _temporaryDataFolder.Dispose();
     }
 }

@@ -36,13 +36,13 @@ public sealed class SlowClientTests
         ); // Else Kestrel counts the time.
 
         using var slowClient = await RawTcpConnection.ConnectAsync(
-            new IPEndPoint(IPAddress.Loopback, cluster.Members[0].ApiPort)
+            new IPEndPoint(IPAddress.Loopback, cluster.MemberConfigEntries[0].ApiPort)
         );
         await slowClient.SendAsync(RawTcpConnection.Http2Preface + ZeroWindowSettingsFrame + LivenessRequestFrame);
-        var headers = await ReceiveUntilAsync(slowClient, "application/json");
+        var headers = await ReceiveUntilTextAsync(slowClient, "application/json");
         Assert.DoesNotContain(LivenessResponseBody, headers, StringComparison.Ordinal);
         await slowClient.SendAsync(WindowUpdateFrame);
-        await ReceiveUntilAsync(slowClient, LivenessResponseBody);
+        await ReceiveUntilTextAsync(slowClient, LivenessResponseBody);
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class SlowClientTests
         var requestTask = app.Build()(context);
         if (expectAbort)
         {
-            var timer = await clock.WaitForNextTimerAsync();
+            var timer = await clock.WaitForNextCreatedTimerAsync();
             Assert.Equal((SlowClientGuard.FlushTimeout, false), (timer.DueTime, requestTask.IsCompleted));
             timer.Fire();
         }
@@ -96,7 +96,7 @@ public sealed class SlowClientTests
         Assert.Equal(expectAbort, lifetime.IsAborted);
     }
 
-    private static async Task<string> ReceiveUntilAsync(RawTcpConnection connection, string expectedText)
+    private static async Task<string> ReceiveUntilTextAsync(RawTcpConnection connection, string expectedText)
     {
         var received = "";
         while (!received.Contains(expectedText, StringComparison.Ordinal))

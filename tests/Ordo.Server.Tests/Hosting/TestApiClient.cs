@@ -6,17 +6,17 @@ using System.Text.Json.Nodes;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>An answer: its status, its text, and the same as JSON.</summary>
-internal sealed record TestResponse(HttpStatusCode Status, string BodyText, HttpResponseMessage Response)
+internal sealed record TestHttpResponse(HttpStatusCode Status, string BodyText, HttpResponseMessage RawResponse)
 {
-    public JsonNode Json => JsonNode.Parse(BodyText)!;
+    public JsonNode BodyJson => JsonNode.Parse(BodyText)!;
 
-    public string? MediaType => Response.Content.Headers.ContentType?.MediaType;
+    public string? MediaType => RawResponse.Content.Headers.ContentType?.MediaType;
 
     /// <summary>The word for programs in a problem.</summary>
-    public string? ErrorCode => (string?)Json["code"];
+    public string? ErrorCode => (string?)BodyJson["code"];
 
     public string? GetHeader(string name) =>
-        Response.Headers.TryGetValues(name, out var values) ? string.Join(",", values) : null;
+        RawResponse.Headers.TryGetValues(name, out var values) ? string.Join(",", values) : null;
 }
 
 /// <summary>Sends requests as tests write them: method, path, body, headers.</summary>
@@ -24,18 +24,18 @@ internal sealed class TestApiClient(HttpClient client)
 {
     public Uri BaseAddress => client.BaseAddress!;
 
-    public Task<TestResponse> GetAsync(string path) => SendAsync("GET", path);
+    public Task<TestHttpResponse> GetAsync(string path) => SendAsync("GET", path);
 
-    public Task<TestResponse> PostAsync(string path, params (string Name, string Value)[] headers) =>
+    public Task<TestHttpResponse> PostAsync(string path, params (string Name, string Value)[] headers) =>
         SendAsync("POST", path, headers: headers);
 
-    public Task<TestResponse> PutAsync(string path, string json, params (string Name, string Value)[] headers) =>
+    public Task<TestHttpResponse> PutAsync(string path, string json, params (string Name, string Value)[] headers) =>
         SendAsync("PUT", path, json, headers: headers);
 
-    public Task<TestResponse> DeleteAsync(string path, params (string Name, string Value)[] headers) =>
+    public Task<TestHttpResponse> DeleteAsync(string path, params (string Name, string Value)[] headers) =>
         SendAsync("DELETE", path, headers: headers);
 
-    public async Task<TestResponse> SendAsync(
+    public async Task<TestHttpResponse> SendAsync(
         string method,
         string path,
         string? body = null,
@@ -61,7 +61,7 @@ internal sealed class TestApiClient(HttpClient client)
         }
 
         var response = await client.SendAsync(request, TestContext.Current.CancellationToken);
-        return new TestResponse(
+        return new TestHttpResponse(
             response.StatusCode,
             await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
             response

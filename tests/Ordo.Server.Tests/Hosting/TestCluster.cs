@@ -7,28 +7,30 @@ namespace Ordo.Server.Tests.Hosting;
 /// <summary>Members of one formed cluster on free ports, of which a test starts those it wants.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _temporaryDataFolder = new();
     private readonly Dictionary<int, OrdoServer> _runningServers = [];
-    private readonly List<HttpClient> _clients = [];
+    private readonly List<HttpClient> _createdHttpClients = [];
 
     public TestCluster(int memberCount)
     {
-        Members = CreateMembers(_directory, memberCount);
-        MemberDirectory.BootstrapCluster(Members.ToDictionary(member => member.Id, member => member.Data));
+        MemberConfigEntries = CreateMemberConfigEntries(_temporaryDataFolder, memberCount);
+        MemberDirectory.BootstrapClusterDirectories(
+            MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data)
+        );
     }
 
-    public IReadOnlyList<ClusterFileMember> Members { get; }
+    public IReadOnlyList<ClusterFileMember> MemberConfigEntries { get; }
 
     /// <summary>Members from 1 on, on free ports, with their data in a folder.</summary>
-    public static IReadOnlyList<ClusterFileMember> CreateMembers(TemporaryFolder folder, int count) =>
+    public static IReadOnlyList<ClusterFileMember> CreateMemberConfigEntries(TemporaryFolder folder, int count) =>
         [
             .. Enumerable
                 .Range(1, count)
                 .Select(id => new ClusterFileMember(
                     id,
                     "127.0.0.1",
-                    FreePorts.AllocateTcp(),
-                    FreePorts.AllocateTcp(),
+                    TestPortAllocator.AllocateTcp(),
+                    TestPortAllocator.AllocateTcp(),
                     folder[$"member-{id}"]
                 )),
         ];
@@ -36,7 +38,7 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>What every member runs with; a test changes it before it starts members.</summary>
     public Func<OrdoMemberOptions, OrdoMemberOptions> ConfigureOptions { get; set; } = options => options;
 
-    private bool IsSingleMember => Members.Count == 1;
+    private bool IsSingleMember => MemberConfigEntries.Count == 1;
 
     /// <summary>The options of a member.</summary>
     public OrdoMemberOptions GetMemberOptions(int id) =>
@@ -44,8 +46,8 @@ internal sealed class TestCluster : IAsyncDisposable
             new OrdoMemberOptions
             {
                 MemberId = id,
-                Members = [.. Members],
-                DataDirectory = Members[id - 1].Data,
+                Members = [.. MemberConfigEntries],
+                DataDirectory = MemberConfigEntries[id - 1].Data,
                 // With shorter timeouts, a busy machine causes elections, and a slow flush counts as a failed disk.
                 ElectionTimeoutMin = IsSingleMember
                     ? SingleMemberFixture.ElectionTimeoutMin
@@ -58,14 +60,15 @@ internal sealed class TestCluster : IAsyncDisposable
             }
         );
 
-    public OrdoServer BuildMember(int id) => OrdoServer.Build(GetMemberOptions(id), NullLoggerFactory.Instance);
+    public OrdoServer BuildUnstartedMember(int id) =>
+        OrdoServer.Build(GetMemberOptions(id), NullLoggerFactory.Instance);
 
     public async Task<OrdoServer> StartMemberAsync(int id)
     {
-        var server = BuildMember(id);
+        var server = BuildUnstartedMember(id);
         _runningServers.Add(id, server);
         await server.StartAsync();
-        await server.Started;
+        await server.MemberStartedTask;
         return server;
     }
 
@@ -76,20 +79,22 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Requests to one member over its port.</summary>
-    public TestApiClient CreateClient(int id)
+    public TestApiClient CreateApiClient(int id)
     {
         var client = new HttpClient
         {
-            BaseAddress = new Uri($"http://{Members[id - 1].Address}:{Members[id - 1].ApiPort}"),
+            BaseAddress = new Uri(
+                $"http://{MemberConfigEntries[id - 1].Address}:{MemberConfigEntries[id - 1].ApiPort}"
+            ),
         };
-        _clients.Add(client);
+        _createdHttpClients.Add(client);
         return new TestApiClient(client);
     }
 
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_runningServers.Values.Select(server => server.DisposeAsync().AsTask()));
-        _clients.ForEach(client => client.Dispose());
-        _directory.Dispose();
+        _createdHttpClients.ForEach(client => client.Dispose());
+        _temporaryDataFolder.Dispose();
     }
 }

@@ -6,7 +6,7 @@ namespace Ordo.Server.Tests.Http;
 
 public sealed class CheckpointEndpointsTests
 {
-    private const int CheckpointSize = 1_500_000; // Three parts, the last one not full.
+    private const int CheckpointSizeInBytes = 1_500_000; // Three parts, the last one not full.
 
     [Theory]
     [InlineData("1.1")]
@@ -19,14 +19,14 @@ public sealed class CheckpointEndpointsTests
         {
             DefaultRequestVersion = new Version(version),
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            BaseAddress = cluster.CreateClient(1).BaseAddress,
+            BaseAddress = cluster.CreateApiClient(1).BaseAddress,
         };
         var api = new TestApiClient(client);
         await api.PutAsync("/v1/topics/state", """{"maxMessages":2}""");
         await api.SendAsync("POST", "/v1/topics/state/messages?lines=true", "1\n2\n3");
         Assert.Equal("checkpoint-not-found", (await api.GetAsync("/v1/topics/state/checkpoint")).ErrorCode);
 
-        var saved = RandomNumberGenerator.GetBytes(CheckpointSize);
+        var saved = RandomNumberGenerator.GetBytes(CheckpointSizeInBytes);
         Assert.Equal(HttpStatusCode.NoContent, await SaveCheckpointAsync(client, "state", 2, saved));
         using var loaded = await client.GetAsync("/v1/topics/state/checkpoint", TestContext.Current.CancellationToken);
         Assert.Equal("2", Assert.Single(loaded.Headers.GetValues("Ordo-Offset")));
@@ -38,7 +38,7 @@ public sealed class CheckpointEndpointsTests
         var outOfRange = await api.GetAsync("/v1/topics/state/messages?from=1");
         Assert.Equal(
             "The topic 'state' no longer has these messages. Load the checkpoint of offset 3, and go on from offset 4.",
-            (string?)outOfRange.Json["detail"]
+            (string?)outOfRange.BodyJson["detail"]
         );
     }
 
@@ -48,13 +48,13 @@ public sealed class CheckpointEndpointsTests
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
         using var handler = new SocketsHttpHandler { Expect100ContinueTimeout = Eventually.DefaultTimeout };
-        using var client = new HttpClient(handler) { BaseAddress = cluster.CreateClient(1).BaseAddress };
+        using var client = new HttpClient(handler) { BaseAddress = cluster.CreateApiClient(1).BaseAddress };
         Assert.Equal(HttpStatusCode.NotFound, await SaveCheckpointAsync(client, "unknown", 1, [1]));
         Assert.Equal(
             "topic-not-found",
-            (await cluster.CreateClient(1).GetAsync("/v1/topics/unknown/checkpoint")).ErrorCode
+            (await cluster.CreateApiClient(1).GetAsync("/v1/topics/unknown/checkpoint")).ErrorCode
         );
-        await cluster.CreateClient(1).PutAsync("/v1/topics/full", "{}");
+        await cluster.CreateApiClient(1).PutAsync("/v1/topics/full", "{}");
 
         // Kestrel drains a rejected body for only 5 seconds, so the client waits for the response before sending it.
         client.DefaultRequestHeaders.ExpectContinue = true;

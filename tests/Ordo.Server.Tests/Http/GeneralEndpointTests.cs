@@ -11,7 +11,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
     public async Task Cluster_endpoint_returns_the_leader_term_and_members()
     {
         await _api.PostAsync("/v1/sequences/shown/next");
-        var cluster = (await _api.GetAsync("/v1/cluster")).Json;
+        var cluster = (await _api.GetAsync("/v1/cluster")).BodyJson;
         Assert.Equal(1, (int)cluster["leader"]!);
         Assert.True((long)cluster["term"]! > 0);
         var clusterMember = Assert.Single(cluster["members"]!.AsArray())!;
@@ -64,10 +64,13 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
             (HttpStatusCode.MethodNotAllowed, "application/problem+json", "method-not-allowed"),
             (response.Status, response.MediaType, response.ErrorCode)
         );
-        Assert.Equal(allowed, string.Join(", ", response.Response.Content.Headers.Allow.Order(StringComparer.Ordinal)));
+        Assert.Equal(
+            allowed,
+            string.Join(", ", response.RawResponse.Content.Headers.Allow.Order(StringComparer.Ordinal))
+        );
         Assert.StartsWith(
             $"{path} does not take {method}, but ",
-            (string?)response.Json["detail"],
+            (string?)response.BodyJson["detail"],
             StringComparison.Ordinal
         );
     }

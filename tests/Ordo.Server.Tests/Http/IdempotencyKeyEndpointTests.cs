@@ -19,10 +19,10 @@ public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) :
     {
         var issued = await _api.PostAsync("/v1/sequences/keys/next?count=2", ("Idempotency-Key", key));
         var found = await _api.GetAsync($"/v1/sequences/keys/keys/{encodedKey}");
-        Assert.Equal((HttpStatusCode.OK, key), (found.Status, (string?)found.Json["key"]));
+        Assert.Equal((HttpStatusCode.OK, key), (found.Status, (string?)found.BodyJson["key"]));
         foreach (var field in new[] { "name", "first", "last", "keyExpires" })
         {
-            Assert.Equal(issued.Json[field]!.ToJsonString(), found.Json[field]!.ToJsonString());
+            Assert.Equal(issued.BodyJson[field]!.ToJsonString(), found.BodyJson[field]!.ToJsonString());
         }
     }
 
@@ -35,7 +35,7 @@ public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) :
         var missingSequence = await _api.GetAsync("/v1/sequences/nos/keys/k");
         Assert.Equal(
             (HttpStatusCode.NotFound, "sequence-not-found", "There is no sequence 'nos'."),
-            (missingSequence.Status, missingSequence.ErrorCode, (string?)missingSequence.Json["detail"])
+            (missingSequence.Status, missingSequence.ErrorCode, (string?)missingSequence.BodyJson["detail"])
         );
     }
 

@@ -8,35 +8,38 @@ namespace Ordo.Server.Tests.Http;
 /// <summary>An operator has another member lead.</summary>
 public sealed class LeadershipTransferTests
 {
-    private const string TransferLeaderPath = "/v1/cluster/transfer-leader";
+    private const string TransferLeaderUrlPath = "/v1/cluster/transfer-leader";
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Only_the_leader_transfers_leadership_to_the_requested_member()
     {
         await using var cluster = new Hosting.TestCluster(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
-        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
-        var leader = (int)(await cluster.CreateClient(1).GetAsync("/v1/cluster")).Json["leader"]!;
+        await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next");
+        var leader = (int)(await cluster.CreateApiClient(1).GetAsync("/v1/cluster")).BodyJson["leader"]!;
         var (other, third) = ((leader % 3) + 1, ((leader + 1) % 3) + 1);
 
-        var rejected = await cluster.CreateClient(other).SendAsync("POST", TransferLeaderPath, "{}");
+        var rejected = await cluster.CreateApiClient(other).SendAsync("POST", TransferLeaderUrlPath, "{}");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-leader"), (rejected.Status, rejected.ErrorCode));
         var transferred = await cluster
-            .CreateClient(leader)
-            .SendAsync("POST", TransferLeaderPath, $$"""{"to":{{other}}}""");
+            .CreateApiClient(leader)
+            .SendAsync("POST", TransferLeaderUrlPath, $$"""{"to":{{other}}}""");
         Assert.Equal((HttpStatusCode.OK, $$"""{"leader":{{other}}}"""), (transferred.Status, transferred.BodyText));
-        Assert.Equal(HttpStatusCode.OK, (await cluster.CreateClient(leader).PostAsync("/v1/sequences/a/next")).Status);
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await cluster.CreateApiClient(leader).PostAsync("/v1/sequences/a/next")).Status
+        );
 
-        using var channel = GrpcChannel.ForAddress(cluster.CreateClient(other).BaseAddress);
+        using var channel = GrpcChannel.ForAddress(cluster.CreateApiClient(other).BaseAddress);
         var client = new Protocol.V1.Cluster.ClusterClient(channel);
         Assert.Equal(
             (uint)third,
             (
                 await client.TransferLeaderAsync(
                     new TransferLeaderRequest { To = (uint)third },
-                    cancellationToken: Cancellation
+                    cancellationToken: TestCancellationToken
                 )
             ).Leader
         );
@@ -45,7 +48,7 @@ public sealed class LeadershipTransferTests
             (
                 await Assert.ThrowsAsync<RpcException>(() =>
                     client
-                        .TransferLeaderAsync(new TransferLeaderRequest(), cancellationToken: Cancellation)
+                        .TransferLeaderAsync(new TransferLeaderRequest(), cancellationToken: TestCancellationToken)
                         .ResponseAsync
                 )
             ).StatusCode
@@ -57,14 +60,19 @@ public sealed class LeadershipTransferTests
     {
         await using var cluster = new Hosting.TestCluster(3);
         await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
-        Hosting.TestApiClient[] members = [cluster.CreateClient(1), cluster.CreateClient(2), cluster.CreateClient(3)];
+        Hosting.TestApiClient[] members =
+        [
+            cluster.CreateApiClient(1),
+            cluster.CreateApiClient(2),
+            cluster.CreateApiClient(3),
+        ];
         await cluster.StopMemberAsync(3);
-        Directory.Delete(cluster.Members[2].Data, recursive: true);
+        Directory.Delete(cluster.MemberConfigEntries[2].Data, recursive: true);
         await PostUntilAcceptedAsync(members[..2], "/v1/cluster/members", """{"replace":3}""");
         await cluster.StartMemberAsync(3);
 
-        await PostUntilAcceptedAsync(members, TransferLeaderPath, """{"to":3}""");
-        await PostUntilAcceptedAsync(members, TransferLeaderPath, """{"to":1}""");
+        await PostUntilAcceptedAsync(members, TransferLeaderUrlPath, """{"to":3}""");
+        await PostUntilAcceptedAsync(members, TransferLeaderUrlPath, """{"to":1}""");
     }
 
     [Theory]
@@ -77,7 +85,7 @@ public sealed class LeadershipTransferTests
         await cluster.StartMemberAsync(1);
         var host = string.Concat(Enumerable.Repeat(hostPart, repetitions));
         var response = await cluster
-            .CreateClient(1)
+            .CreateApiClient(1)
             .SendAsync("POST", "/v1/cluster/members", $$"""{"add":"{{host}}:7412"}""");
         Assert.Equal(HttpStatusCode.Conflict, response.Status);
     }
@@ -95,8 +103,8 @@ public sealed class LeadershipTransferTests
     {
         await using var cluster = new Hosting.TestCluster(1);
         await cluster.StartMemberAsync(1);
-        await cluster.CreateClient(1).PostAsync("/v1/sequences/a/next");
-        var response = await cluster.CreateClient(1).SendAsync("POST", TransferLeaderPath, body);
+        await cluster.CreateApiClient(1).PostAsync("/v1/sequences/a/next");
+        var response = await cluster.CreateApiClient(1).SendAsync("POST", TransferLeaderUrlPath, body);
         Assert.Equal(status, response.Status);
         Assert.Contains(expectedText, response.BodyText, StringComparison.Ordinal);
     }

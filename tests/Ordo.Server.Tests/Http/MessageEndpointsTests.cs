@@ -18,7 +18,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         );
         Assert.Equal("""{"name":"letters","offset":2}""", (await PublishAsync("letters", """{"a":1}""")).BodyText);
         Assert.Equal("""{"name":"letters","offset":3}""", (await PublishAsync("letters", "", "")).BodyText);
-        var page = (await _api.GetAsync("/v1/topics/letters/messages")).Json;
+        var page = (await _api.GetAsync("/v1/topics/letters/messages")).BodyJson;
         Assert.Equal(["a \"quoted\"\nword", """{"a":1}""", ""], GetMessageTexts(page));
         Assert.Equal(
             ["text/plain", "application/json", ""],
@@ -45,8 +45,8 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         string value
     )
     {
-        var offset = (int)(await PublishAsync("typed", text, contentType)).Json["offset"]!;
-        var message = (await _api.GetAsync($"/v1/topics/typed/messages?from={offset}")).Json["messages"]![0]!;
+        var offset = (int)(await PublishAsync("typed", text, contentType)).BodyJson["offset"]!;
+        var message = (await _api.GetAsync($"/v1/topics/typed/messages?from={offset}")).BodyJson["messages"]![0]!;
         Assert.Equal((contentType, value), ((string?)message["type"], (string?)message[property]));
     }
 
@@ -54,10 +54,10 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Retry_with_the_same_idempotency_key_publishes_once()
     {
         var first = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
-        Assert.Equal((1, null), ((int)first.Json["offset"]!, first.GetHeader("Ordo-Repeated")));
+        Assert.Equal((1, null), ((int)first.BodyJson["offset"]!, first.GetHeader("Ordo-Repeated")));
         var retry = await PublishAsync("keyed", "x", "", ("Idempotency-Key", "k"));
         Assert.Equal((first.BodyText, "true"), (retry.BodyText, retry.GetHeader("Ordo-Repeated")));
-        Assert.NotNull(first.Json["keyExpires"]);
+        Assert.NotNull(first.BodyJson["keyExpires"]);
         Assert.Equal(
             (HttpStatusCode.UnprocessableEntity, "key-reused"),
             (
@@ -71,11 +71,11 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [Fact]
     public async Task Retry_in_a_session_publishes_once()
     {
-        var session = (string)(await _api.PostAsync("/v1/sessions")).Json["session"]!.ToJsonString();
+        var session = (string)(await _api.PostAsync("/v1/sessions")).BodyJson["session"]!.ToJsonString();
         (string, string)[] headers = [("Ordo-Session", session), ("Ordo-Request", "1"), ("Ordo-Lowest-Awaited", "1")];
-        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).Json["offset"]!);
-        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).Json["offset"]!);
-        Assert.Equal(2, (int)(await PublishAsync("numbered", "x")).Json["offset"]!);
+        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).BodyJson["offset"]!);
+        Assert.Equal(1, (int)(await PublishAsync("numbered", "x", "", headers)).BodyJson["offset"]!);
+        Assert.Equal(2, (int)(await PublishAsync("numbered", "x")).BodyJson["offset"]!);
     }
 
     [Fact]
@@ -90,7 +90,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         Assert.Equal("""{"name":"lines","offset":1}""", response.BodyText);
         Assert.Equal(
             ["one", "", "three", "four"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/lines/messages")).Json)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/lines/messages")).BodyJson)
         );
         Assert.Equal(
             HttpStatusCode.BadRequest,
@@ -108,7 +108,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Publish_rejects_invalid_boolean_parameters(string query, string detail) =>
         Assert.Equal(
             detail,
-            (string?)(await _api.SendAsync("POST", $"/v1/topics/any/messages?{query}", "x")).Json["detail"]
+            (string?)(await _api.SendAsync("POST", $"/v1/topics/any/messages?{query}", "x")).BodyJson["detail"]
         );
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         {
             DefaultRequestVersion = new Version(version),
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
-            BaseAddress = cluster.CreateClient(1).BaseAddress,
+            BaseAddress = cluster.CreateApiClient(1).BaseAddress,
         };
         var api = new TestApiClient(client);
         Assert.Equal(
@@ -144,7 +144,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         var rejected = await api.SendAsync("POST", "/v1/topics/long/messages", new string('x', 1_000_001));
         Assert.Equal(
             (HttpStatusCode.RequestEntityTooLarge, "A body must be at most 1000000 bytes."),
-            (rejected.Status, (string?)rejected.Json["detail"])
+            (rejected.Status, (string?)rejected.BodyJson["detail"])
         );
         Assert.Equal(
             HttpStatusCode.RequestEntityTooLarge,
@@ -155,12 +155,12 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [Fact]
     public async Task Read_starts_at_the_given_offset_and_stops_at_the_limit_or_end()
     {
-        await PublishLinesAsync("paged", 5);
+        await PublishNumberedMessagesAsync("paged", 5);
         Assert.Equal(
             ["2", "3"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/paged/messages?from=2&limit=2")).Json)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/paged/messages?from=2&limit=2")).BodyJson)
         );
-        var topicId = (await _api.GetAsync("/v1/topics/paged")).Json["id"];
+        var topicId = (await _api.GetAsync("/v1/topics/paged")).BodyJson["id"];
         Assert.Equal(
             $$"""{"messages":[],"next":6,"cursor":"{{topicId}}-5"}""",
             (await _api.GetAsync("/v1/topics/paged/messages?from=6&wait=1ms")).BodyText
@@ -171,10 +171,10 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [Fact]
     public async Task Long_poll_returns_when_a_message_is_published()
     {
-        await PublishLinesAsync("awaited", 1);
+        await PublishNumberedMessagesAsync("awaited", 1);
         var readTask = _api.GetAsync("/v1/topics/awaited/messages?from=2&wait=5m");
         await PublishAsync("awaited", "two");
-        Assert.Equal(["two"], GetMessageTexts((await readTask).Json));
+        Assert.Equal(["two"], GetMessageTexts((await readTask).BodyJson));
     }
 
     [Fact]
@@ -182,10 +182,10 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        var api = cluster.CreateClient(1);
+        var api = cluster.CreateApiClient(1);
         await api.PutAsync("/v1/topics/quiet", "{}");
         using var connection = await RawTcpConnection.ConnectAsync(
-            new IPEndPoint(IPAddress.Loopback, cluster.Members[0].ApiPort)
+            new IPEndPoint(IPAddress.Loopback, cluster.MemberConfigEntries[0].ApiPort)
         );
         await connection.SendAsync(
             "GET /v1/topics/quiet/messages?wait=5m&consumer=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
@@ -200,55 +200,63 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [Fact]
     public async Task Consumer_resumes_from_its_acknowledged_offset()
     {
-        await PublishLinesAsync("kept", 5);
-        Assert.Equal(5, GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).Json).Count);
+        await PublishNumberedMessagesAsync("kept", 5);
+        Assert.Equal(
+            5,
+            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).BodyJson).Count
+        );
         Assert.Equal(
             ["3"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=3&limit=1")).Json)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=3&limit=1")).BodyJson)
         );
         Assert.Equal(
             ["3", "4", "5"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).Json)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).BodyJson)
         );
         await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=2"); // A late confirmation.
-        Assert.Equal("""{"mailer":3}""", (await _api.GetAsync("/v1/topics/kept")).Json["readers"]!.ToJsonString());
+        Assert.Equal("""{"mailer":3}""", (await _api.GetAsync("/v1/topics/kept")).BodyJson["readers"]!.ToJsonString());
     }
 
     [Fact]
     public async Task Reading_trimmed_messages_returns_410_with_the_resume_offset()
     {
         await _api.PutAsync("/v1/topics/short", """{"maxMessages":2}""");
-        await PublishLinesAsync("short", 5);
+        await PublishNumberedMessagesAsync("short", 5);
         var response = await _api.GetAsync("/v1/topics/short/messages?from=2&consumer=late");
         Assert.Equal(
             (HttpStatusCode.Gone, "offset-out-of-range", 0, 4),
-            (response.Status, response.ErrorCode, (int)response.Json["checkpoint"]!, (int)response.Json["next"]!)
+            (
+                response.Status,
+                response.ErrorCode,
+                (int)response.BodyJson["checkpoint"]!,
+                (int)response.BodyJson["next"]!
+            )
         );
         Assert.Equal(
             "The topic 'short' no longer has these messages. Go on from offset 4.",
-            (string?)response.Json["detail"]
+            (string?)response.BodyJson["detail"]
         );
         Assert.Equal(
             ["4", "5"],
-            GetMessageTexts((await _api.GetAsync("/v1/topics/short/messages?consumer=late")).Json)
+            GetMessageTexts((await _api.GetAsync("/v1/topics/short/messages?consumer=late")).BodyJson)
         ); // No place was kept.
     }
 
     [Fact]
     public async Task Rejects_an_event_ID_from_before_the_topic_was_recreated()
     {
-        await PublishLinesAsync("anew", 2);
-        var topicId = (await _api.GetAsync("/v1/topics/anew")).Json["id"]!.ToJsonString();
+        await PublishNumberedMessagesAsync("anew", 2);
+        var topicId = (await _api.GetAsync("/v1/topics/anew")).BodyJson["id"]!.ToJsonString();
         Assert.Equal(
             ["2"],
             GetMessageTexts(
                 (
                     await _api.SendAsync("GET", "/v1/topics/anew/messages", headers: ("Last-Event-ID", $"{topicId}-1"))
-                ).Json
+                ).BodyJson
             )
         );
         await _api.DeleteAsync("/v1/topics/anew");
-        await PublishLinesAsync("anew", 2);
+        await PublishNumberedMessagesAsync("anew", 2);
         Assert.Equal(
             "offset-out-of-range",
             (
@@ -260,7 +268,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     [Fact]
     public async Task A_message_can_be_skipped_for_replicas()
     {
-        await PublishLinesAsync("skipped", 1);
+        await PublishNumberedMessagesAsync("skipped", 1);
         Assert.Equal(HttpStatusCode.NoContent, (await _api.PostAsync("/v1/topics/skipped/messages/1/skip")).Status);
         Assert.Equal("message-not-found", (await _api.PostAsync("/v1/topics/skipped/messages/2/skip")).ErrorCode);
     }
@@ -283,10 +291,10 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             $"/v1/topics/any/messages?{query}",
             headers: lastEventId is null ? [] : [("Last-Event-ID", lastEventId)]
         );
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
-    private Task<TestResponse> PublishAsync(
+    private Task<TestHttpResponse> PublishAsync(
         string topic,
         string text,
         string contentType = "application/json",
@@ -294,7 +302,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     ) => _api.SendAsync("POST", $"/v1/topics/{topic}/messages", text, contentType, headers);
 
     /// <summary>Publishes the numbers from 1 on.</summary>
-    private Task<TestResponse> PublishLinesAsync(string topic, int count) =>
+    private Task<TestHttpResponse> PublishNumberedMessagesAsync(string topic, int count) =>
         _api.SendAsync(
             "POST",
             $"/v1/topics/{topic}/messages?lines=true",

@@ -13,7 +13,7 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
     [Fact]
     public async Task Operations_reject_an_undeclared_query_parameter()
     {
-        await foreach (var (method, path, queryParameters, _) in GetOperationsAsync())
+        await foreach (var (method, path, queryParameters, _) in GetOpenApiOperationsAsync())
         {
             var response = await _api.SendAsync(method, $"{path}?cuont=5");
             if (path == "/v1/cluster")
@@ -23,19 +23,19 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
             }
 
             var allowed = queryParameters.Count == 0 ? "none" : $"{string.Join(", ", queryParameters)}, each once";
-            AssertRejected(response, $"There is no query parameter 'cuont' here; allowed: {allowed}.");
+            AssertBadRequest(response, $"There is no query parameter 'cuont' here; allowed: {allowed}.");
         }
     }
 
     [Fact]
     public async Task Operations_reject_a_duplicate_query_parameter()
     {
-        await foreach (var (method, path, queryParameters, _) in GetOperationsAsync())
+        await foreach (var (method, path, queryParameters, _) in GetOpenApiOperationsAsync())
         {
             foreach (var name in queryParameters)
             {
                 var response = await _api.SendAsync(method, $"{path}?{name}=2&{name}=3");
-                AssertRejected(
+                AssertBadRequest(
                     response,
                     $"The query parameter {name} is given 2 times: '2' and '3'; allowed: {string.Join(", ", queryParameters)}, each once."
                 );
@@ -46,7 +46,7 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
     [Fact]
     public async Task Writes_without_idempotency_key_support_reject_the_header()
     {
-        await foreach (var (method, path, _, acceptsIdempotencyKey) in GetOperationsAsync())
+        await foreach (var (method, path, _, acceptsIdempotencyKey) in GetOpenApiOperationsAsync())
         {
             var response = await _api.SendAsync(method, path, headers: ("Idempotency-Key", "k"));
             if (acceptsIdempotencyKey || method == "GET")
@@ -55,7 +55,7 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
             }
             else
             {
-                AssertRejected(
+                AssertBadRequest(
                     response,
                     "Only POST /v1/sequences/{name}/next and POST /v1/topics/{name}/messages take an Idempotency-Key. Send this request without one."
                 );
@@ -77,7 +77,7 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
     [InlineData("?%01%22", "There is no query parameter '\u0001\"' here; allowed: count, create, date, each once.")]
     public async Task Rejected_request_has_no_effect(string query, string detail)
     {
-        AssertRejected(await _api.PostAsync($"/v1/sequences/untouched/next{query}"), detail);
+        AssertBadRequest(await _api.PostAsync($"/v1/sequences/untouched/next{query}"), detail);
         Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync("/v1/sequences/untouched")).Status);
     }
 
@@ -107,9 +107,9 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
         string Path,
         IReadOnlyList<string> QueryParameters,
         bool AcceptsIdempotencyKey
-    )> GetOperationsAsync()
+    )> GetOpenApiOperationsAsync()
     {
-        foreach (var (path, operations) in (await _api.GetAsync("/openapi/v1.json")).Json["paths"]!.AsObject())
+        foreach (var (path, operations) in (await _api.GetAsync("/openapi/v1.json")).BodyJson["paths"]!.AsObject())
         {
             foreach (var (method, operation) in operations!.AsObject())
             {
@@ -138,9 +138,9 @@ public sealed class RequestParameterValidatorTests(SingleMemberFixture member) :
         }
     }
 
-    private static void AssertRejected(TestResponse response, string detail) =>
+    private static void AssertBadRequest(TestHttpResponse response, string detail) =>
         Assert.Equal(
             (HttpStatusCode.BadRequest, "invalid", detail),
-            (response.Status, response.ErrorCode, (string?)response.Json["detail"])
+            (response.Status, response.ErrorCode, (string?)response.BodyJson["detail"])
         );
 }

@@ -45,7 +45,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         Assert.Equal((HttpStatusCode.Conflict, "configuration-mismatch"), (response.Status, response.ErrorCode));
         Assert.Equal(
             "The sequence 'there' exists with start 2, step 3 and a key retention of 604800000 ms.",
-            (string?)response.Json["detail"]
+            (string?)response.BodyJson["detail"]
         );
     }
 
@@ -82,7 +82,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var response = await _api.PutAsync("/v1/sequences/shapes", body);
         Assert.Equal(
             (HttpStatusCode.BadRequest, InvalidBodyMessage),
-            (response.Status, (string?)response.Json["detail"])
+            (response.Status, (string?)response.BodyJson["detail"])
         );
     }
 
@@ -102,7 +102,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     public async Task Rejects_out_of_range_settings(string body, string detail)
     {
         var response = await _api.PutAsync("/v1/sequences/numbers", body);
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
     [Theory]
@@ -157,7 +157,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         Assert.Equal((HttpStatusCode.Conflict, "sequence-removed"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
             "The sequence 'gone' was removed. Create it to take ids again: with start 6 and the step it had, to go on where it ended.",
-            (string?)rejected.Json["detail"]
+            (string?)rejected.BodyJson["detail"]
         );
         Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);
 
@@ -169,7 +169,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             ),
             (created.Status, created.BodyText)
         );
-        Assert.Equal(1, (long)(await _api.PostAsync("/v1/sequences/gone/next")).Json["first"]!);
+        Assert.Equal(1, (long)(await _api.PostAsync("/v1/sequences/gone/next")).BodyJson["first"]!);
     }
 
     [Fact]
@@ -205,7 +205,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     )
     {
         var response = await _api.SendAsync("PATCH", "/v1/sequences/kept", body);
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
     [Fact]
@@ -216,13 +216,13 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             await _api.PutAsync($"/v1/sequences/{name}", "{}");
         }
 
-        Assert.Equal(["z:B", "z:a", "z:a1", "z:b"], await ListNamesAsync("?after=z:"));
-        Assert.Equal(["z:B", "z:a"], await ListNamesAsync("?after=z:&limit=2"));
-        Assert.Equal(["z:a1", "z:b"], await ListNamesAsync("?after=z:a&limit=2&read=local"));
-        Assert.Empty(await ListNamesAsync("?after=zz"));
+        Assert.Equal(["z:B", "z:a", "z:a1", "z:b"], await ListSequenceNamesAsync("?after=z:"));
+        Assert.Equal(["z:B", "z:a"], await ListSequenceNamesAsync("?after=z:&limit=2"));
+        Assert.Equal(["z:a1", "z:b"], await ListSequenceNamesAsync("?after=z:a&limit=2&read=local"));
+        Assert.Empty(await ListSequenceNamesAsync("?after=zz"));
         Assert.Equal(
             ["z:B", "z:a", "z:a1", "z:b"],
-            (await ListNamesAsync("")).Where(name => name.StartsWith("z:", StringComparison.Ordinal))
+            (await ListSequenceNamesAsync("")).Where(name => name.StartsWith("z:", StringComparison.Ordinal))
         );
     }
 
@@ -231,7 +231,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     {
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
-        Assert.Equal("""{"sequences":[]}""", (await cluster.CreateClient(1).GetAsync("/v1/sequences")).BodyText);
+        Assert.Equal("""{"sequences":[]}""", (await cluster.CreateApiClient(1).GetAsync("/v1/sequences")).BodyText);
     }
 
     [Fact]
@@ -245,12 +245,14 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         );
         Assert.Equal(
             Count,
-            (await ListNamesAsync("")).Distinct().Count(name => name.StartsWith("long-", StringComparison.Ordinal))
+            (await ListSequenceNamesAsync(""))
+                .Distinct()
+                .Count(name => name.StartsWith("long-", StringComparison.Ordinal))
         );
-        var names = await ListNamesAsync("");
+        var names = await ListSequenceNamesAsync("");
         Assert.Equal(names.Order(StringComparer.Ordinal), names);
-        Assert.Equal(1999, (await ListNamesAsync("?after=long-&limit=1999")).Count);
-        Assert.Equal(2000, (await ListNamesAsync("?after=long-&limit=2000")).Distinct().Count());
+        Assert.Equal(1999, (await ListSequenceNamesAsync("?after=long-&limit=1999")).Count);
+        Assert.Equal(2000, (await ListSequenceNamesAsync("?after=long-&limit=2000")).Distinct().Count());
     }
 
     [Fact]
@@ -295,7 +297,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var response = await _api.GetAsync($"/v1/sequences?{query}");
         Assert.Equal(
             (HttpStatusCode.BadRequest, "invalid", detail),
-            (response.Status, response.ErrorCode, (string?)response.Json["detail"])
+            (response.Status, response.ErrorCode, (string?)response.BodyJson["detail"])
         );
     }
 
@@ -306,7 +308,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     public async Task Limit_above_the_sequence_count_returns_all_sequences(string limit)
     {
         await _api.PutAsync("/v1/sequences/one-at-least", "{}");
-        Assert.Equal(await ListNamesAsync(""), await ListNamesAsync($"?limit={limit}"));
+        Assert.Equal(await ListSequenceNamesAsync(""), await ListSequenceNamesAsync($"?limit={limit}"));
     }
 
     [Theory]
@@ -344,9 +346,9 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         Assert.Equal(HttpStatusCode.NotFound, (await _api.SendAsync("DELETE", "/v1/sequences/x", "{}")).Status); // What many libraries send for none.
     }
 
-    private async Task<IReadOnlyList<string>> ListNamesAsync(string query) =>
+    private async Task<IReadOnlyList<string>> ListSequenceNamesAsync(string query) =>
         [
-            .. (await _api.GetAsync($"/v1/sequences{query}")).Json["sequences"]!
+            .. (await _api.GetAsync($"/v1/sequences{query}")).BodyJson["sequences"]!
                 .AsArray()
                 .Select(sequence => (string)sequence!["name"]!),
         ];

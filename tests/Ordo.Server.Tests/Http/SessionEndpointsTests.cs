@@ -11,25 +11,29 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Retried_session_request_is_executed_once()
     {
         var session = await OpenSessionAsync();
-        var first = await NextAsync("once", session, requestNumber: 1, lowestPending: 1);
-        var retry = await NextAsync("once", session, requestNumber: 1, lowestPending: 1);
+        var first = await PostNextIdInSessionAsync("once", session, requestNumber: 1, lowestPending: 1);
+        var retry = await PostNextIdInSessionAsync("once", session, requestNumber: 1, lowestPending: 1);
         Assert.Equal("""{"name":"once","first":1,"last":1}""", first.BodyText);
         Assert.Equal(first.BodyText, retry.BodyText);
         Assert.Equal((null, null), (first.GetHeader("Ordo-Repeated"), retry.GetHeader("Ordo-Repeated")));
-        Assert.Equal(2, (long)(await NextAsync("once", session, requestNumber: 2, lowestPending: 1)).Json["first"]!);
+        Assert.Equal(
+            2,
+            (long)
+                (await PostNextIdInSessionAsync("once", session, requestNumber: 2, lowestPending: 1)).BodyJson["first"]!
+        );
     }
 
     [Fact]
     public async Task Rejects_a_request_number_reused_for_a_different_request()
     {
         var session = await OpenSessionAsync();
-        await NextAsync("mine", session, requestNumber: 1, lowestPending: 1);
+        await PostNextIdInSessionAsync("mine", session, requestNumber: 1, lowestPending: 1);
         var removed = await _api.DeleteAsync("/v1/sequences/mine", CreateSessionHeaders(session, 1, 1));
         Assert.Equal(
             (HttpStatusCode.UnprocessableEntity, "request-number-reused"),
             (removed.Status, removed.ErrorCode)
         );
-        Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).Json["last"]!);
+        Assert.Equal(1, (long)(await _api.GetAsync("/v1/sequences/mine")).BodyJson["last"]!);
     }
 
     [Fact]
@@ -62,9 +66,9 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
     public async Task Acknowledged_response_is_discarded()
     {
         var session = await OpenSessionAsync();
-        await NextAsync("dropped", session, requestNumber: 1, lowestPending: 1);
-        await NextAsync("dropped", session, requestNumber: 2, lowestPending: 2);
-        var response = await NextAsync("dropped", session, requestNumber: 1, lowestPending: 1);
+        await PostNextIdInSessionAsync("dropped", session, requestNumber: 1, lowestPending: 1);
+        await PostNextIdInSessionAsync("dropped", session, requestNumber: 2, lowestPending: 2);
+        var response = await PostNextIdInSessionAsync("dropped", session, requestNumber: 1, lowestPending: 1);
         Assert.Equal((HttpStatusCode.Conflict, "response-discarded"), (response.Status, response.ErrorCode));
     }
 
@@ -74,16 +78,21 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         var session = await OpenSessionAsync();
         Assert.Equal(
             HttpStatusCode.OK,
-            (await NextAsync("window", session, requestNumber: 1024, lowestPending: 1)).Status
+            (await PostNextIdInSessionAsync("window", session, requestNumber: 1024, lowestPending: 1)).Status
         );
-        var response = await NextAsync("window", session, requestNumber: 1025, lowestPending: 1);
+        var response = await PostNextIdInSessionAsync("window", session, requestNumber: 1025, lowestPending: 1);
         Assert.Equal((HttpStatusCode.Conflict, "session-window-exceeded"), (response.Status, response.ErrorCode));
     }
 
     [Fact]
     public async Task Rejects_an_unknown_session()
     {
-        var response = await NextAsync("stranger", session: "123456789", requestNumber: 1, lowestPending: 1);
+        var response = await PostNextIdInSessionAsync(
+            "stranger",
+            session: "123456789",
+            requestNumber: 1,
+            lowestPending: 1
+        );
         Assert.Equal((HttpStatusCode.Conflict, "session-not-found"), (response.Status, response.ErrorCode));
     }
 
@@ -94,7 +103,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync($"/v1/sessions/{session}")).Status);
         Assert.Equal(
             "session-not-found",
-            (await NextAsync("closed", session, requestNumber: 1, lowestPending: 1)).ErrorCode
+            (await PostNextIdInSessionAsync("closed", session, requestNumber: 1, lowestPending: 1)).ErrorCode
         );
         var retry = await _api.DeleteAsync($"/v1/sessions/{session}");
         Assert.Equal((HttpStatusCode.NotFound, "session-not-found"), (retry.Status, retry.ErrorCode));
@@ -123,7 +132,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
             Assert.Equal(HttpStatusCode.BadRequest, response.Status);
             Assert.Equal(
                 "Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited must be given together, each a whole number from 1 on.",
-                (string?)response.Json["detail"]
+                (string?)response.BodyJson["detail"]
             );
         }
     }
@@ -148,7 +157,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
     private async Task<string> OpenSessionAsync()
     {
         var opened = await _api.PostAsync("/v1/sessions");
-        var session = (ulong)opened.Json["session"]!;
+        var session = (ulong)opened.BodyJson["session"]!;
         Assert.Equal(
             (HttpStatusCode.Created, $"/v1/sessions/{session}"),
             (opened.Status, opened.GetHeader("Location"))
@@ -156,8 +165,12 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
         return $"{session}";
     }
 
-    private Task<TestResponse> NextAsync(string name, string session, int requestNumber, int lowestPending) =>
-        _api.PostAsync($"/v1/sequences/{name}/next", CreateSessionHeaders(session, requestNumber, lowestPending));
+    private Task<TestHttpResponse> PostNextIdInSessionAsync(
+        string name,
+        string session,
+        int requestNumber,
+        int lowestPending
+    ) => _api.PostAsync($"/v1/sequences/{name}/next", CreateSessionHeaders(session, requestNumber, lowestPending));
 
     private static (string Name, string Value)[] CreateSessionHeaders(
         string session,

@@ -15,29 +15,29 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     [InlineData("local", "&read=local")]
     public async Task Rejects_a_cursor_from_before_the_topic_was_recreated(string name, string query)
     {
-        var topic = await PublishAsync($"recreated-{name}", "old");
-        var page = (await _api.GetAsync($"{topic}/messages?limit=9{query}")).Json;
+        var topic = await PublishAndGetTopicPathAsync($"recreated-{name}", "old");
+        var page = (await _api.GetAsync($"{topic}/messages?limit=9{query}")).BodyJson;
         Assert.Equal((string?)page["cursor"], (string?)page["messages"]![0]!["cursor"]);
-        await RecreateTopicAsync(topic);
+        await RecreateTopicWithMessagesAsync(topic);
 
         var rejected = await _api.GetAsync($"{topic}/messages?from={page["cursor"]}{query}");
         Assert.Equal((HttpStatusCode.Gone, "offset-out-of-range"), (rejected.Status, rejected.ErrorCode));
-        Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
-        var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.Json["cursor"]}{query}");
-        Assert.Equal("new 1", (string?)resumed.Json["messages"]![0]!["data"]);
+        Assert.Equal("{}", (await _api.GetAsync(topic)).BodyJson["readers"]!.ToJsonString());
+        var resumed = await _api.GetAsync($"{topic}/messages?from={rejected.BodyJson["cursor"]}{query}");
+        Assert.Equal("new 1", (string?)resumed.BodyJson["messages"]![0]!["data"]);
     }
 
     [Fact]
     public async Task A_consumer_that_continues_with_a_plain_offset_in_a_recreated_topic_is_rejected()
     {
-        var topic = await PublishAsync("recreated-offset", "old");
-        var next = (await _api.GetAsync($"{topic}/messages?consumer=mailer")).Json["next"];
+        var topic = await PublishAndGetTopicPathAsync("recreated-offset", "old");
+        var next = (await _api.GetAsync($"{topic}/messages?consumer=mailer")).BodyJson["next"];
         Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}")).Status);
-        await RecreateTopicAsync(topic);
+        await RecreateTopicWithMessagesAsync(topic);
 
         var rejected = await _api.GetAsync($"{topic}/messages?consumer=mailer&from={next}");
 
-        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
+        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.BodyJson["next"]!));
     }
 
     [Theory]
@@ -47,44 +47,44 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
     [InlineData("&read=local")]
     public async Task An_offset_beyond_the_end_is_rejected(string query)
     {
-        var topic = await PublishAsync("short", "one");
+        var topic = await PublishAndGetTopicPathAsync("short", "one");
         var rejected = await _api.GetAsync($"{topic}/messages?from=99{query}");
-        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.Json["next"]!));
+        Assert.Equal((HttpStatusCode.Gone, 1), (rejected.Status, (int)rejected.BodyJson["next"]!));
         Assert.Equal(
             "message-not-found",
             (await _api.PutAsync($"{topic}/readers/mailer", """{"next":99}""")).ErrorCode
         );
-        Assert.Equal("{}", (await _api.GetAsync(topic)).Json["readers"]!.ToJsonString());
+        Assert.Equal("{}", (await _api.GetAsync(topic)).BodyJson["readers"]!.ToJsonString());
     }
 
     [Fact]
     public async Task Acknowledgments_and_checkpoints_require_a_cursor_of_the_current_topic()
     {
-        var topic = await PublishAsync("acknowledged", "old");
-        var cursor = (string)(await _api.GetAsync($"{topic}/messages")).Json["cursor"]!;
+        var topic = await PublishAndGetTopicPathAsync("acknowledged", "old");
+        var cursor = (string)(await _api.GetAsync($"{topic}/messages")).BodyJson["cursor"]!;
         Assert.Equal(HttpStatusCode.NoContent, (await AcknowledgeAsync()).Status);
         Assert.Equal(HttpStatusCode.NoContent, (await SaveCheckpointAsync()).Status);
         var checkpoint = await _api.GetAsync($"{topic}/checkpoint");
         Assert.Equal(("1", cursor), (checkpoint.GetHeader("Ordo-Offset"), checkpoint.GetHeader("Ordo-Cursor")));
 
-        await RecreateTopicAsync(topic);
+        await RecreateTopicWithMessagesAsync(topic);
         Assert.Equal("topic-not-found", (await AcknowledgeAsync()).ErrorCode);
         Assert.Equal("topic-not-found", (await SaveCheckpointAsync()).ErrorCode);
 
-        Task<TestResponse> AcknowledgeAsync() =>
+        Task<TestHttpResponse> AcknowledgeAsync() =>
             _api.PutAsync($"{topic}/readers/mailer", $$"""{"next":"{{cursor}}"}""");
-        Task<TestResponse> SaveCheckpointAsync() =>
+        Task<TestHttpResponse> SaveCheckpointAsync() =>
             _api.SendAsync("PUT", $"{topic}/checkpoint?offset={cursor}", "state");
     }
 
-    private async Task<string> PublishAsync(string name, string message)
+    private async Task<string> PublishAndGetTopicPathAsync(string name, string message)
     {
         await _api.SendAsync("POST", $"/v1/topics/{name}/messages", message, "text/plain");
         return $"/v1/topics/{name}";
     }
 
     /// <summary>Makes the new topic longer than the old one, so that only its ID gives it away.</summary>
-    private async Task RecreateTopicAsync(string topic)
+    private async Task RecreateTopicWithMessagesAsync(string topic)
     {
         await _api.DeleteAsync(topic);
         await _api.SendAsync("POST", $"{topic}/messages?lines=true", "new 1\nnew 2\nnew 3", "text/plain");

@@ -33,7 +33,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         var updated = await _api.SendAsync("PATCH", "/v1/topics/changed", """{"maxMessages":1}""");
         Assert.Equal(
             (HttpStatusCode.OK, """{"maxMessages":1,"maxBytes":5000,"maxAgeMs":0,"onlyCovered":false}"""),
-            (updated.Status, updated.Json["limits"]!.ToJsonString())
+            (updated.Status, updated.BodyJson["limits"]!.ToJsonString())
         );
         Assert.Equal("topic-not-found", (await _api.SendAsync("PATCH", "/v1/topics/nobody", "{}")).ErrorCode);
     }
@@ -49,7 +49,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
     public async Task Rejects_invalid_retention_settings(string body, string detail = InvalidBodyMessage)
     {
         var response = await _api.PutAsync("/v1/topics/wrong", body);
-        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.Json["detail"]));
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
     [Fact]
@@ -69,11 +69,11 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
             await _api.PutAsync($"/v1/topics/{name}", "{}");
         }
 
-        Assert.Equal(["z:B", "z:a", "z:b"], await ListNamesAsync("?after=z:"));
-        Assert.Equal(["z:a"], await ListNamesAsync("?after=z:B&limit=1&read=local"));
+        Assert.Equal(["z:B", "z:a", "z:b"], await ListTopicNamesAsync("?after=z:"));
+        Assert.Equal(["z:a"], await ListTopicNamesAsync("?after=z:B&limit=1&read=local"));
         Assert.Equal(
             "after is 'a b': A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
-            (string?)(await _api.GetAsync("/v1/topics?after=a%20b")).Json["detail"]
+            (string?)(await _api.GetAsync("/v1/topics?after=a%20b")).BodyJson["detail"]
         );
     }
 
@@ -89,17 +89,17 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
             HttpStatusCode.NoContent,
             (await _api.PutAsync("/v1/topics/read/readers/mailer", """{"next":4}""")).Status
         );
-        Assert.Equal("""{"mailer":4}""", (await _api.GetAsync("/v1/topics/read")).Json["readers"]!.ToJsonString());
+        Assert.Equal("""{"mailer":4}""", (await _api.GetAsync("/v1/topics/read")).BodyJson["readers"]!.ToJsonString());
         Assert.Equal(HttpStatusCode.NoContent, (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).Status);
         Assert.Equal("consumer-not-found", (await _api.DeleteAsync("/v1/topics/read/readers/mailer")).ErrorCode);
-        Assert.Equal("""{}""", (await _api.GetAsync("/v1/topics/read")).Json["readers"]!.ToJsonString());
+        Assert.Equal("""{}""", (await _api.GetAsync("/v1/topics/read")).BodyJson["readers"]!.ToJsonString());
     }
 
     [Theory]
     [InlineData("{}", "The body must be a JSON object with next, a cursor or an offset, and nothing else.")]
     [InlineData("""{"next":0}""", "An offset must be 1 to 9223372036854775807.")]
     public async Task Rejects_a_missing_or_invalid_consumer_offset(string body, string detail) =>
-        Assert.Equal(detail, (string?)(await _api.PutAsync("/v1/topics/read/readers/mailer", body)).Json["detail"]);
+        Assert.Equal(detail, (string?)(await _api.PutAsync("/v1/topics/read/readers/mailer", body)).BodyJson["detail"]);
 
     [Theory]
     [InlineData("GET", "/v1/topics/a%20b")]
@@ -120,9 +120,9 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
     public async Task Every_endpoint_rejects_invalid_names_and_offsets(string method, string path) =>
         Assert.Equal(HttpStatusCode.BadRequest, (await _api.SendAsync(method, path)).Status);
 
-    private async Task<IReadOnlyList<string>> ListNamesAsync(string query) =>
+    private async Task<IReadOnlyList<string>> ListTopicNamesAsync(string query) =>
         [
-            .. (await _api.GetAsync($"/v1/topics{query}")).Json["topics"]!
+            .. (await _api.GetAsync($"/v1/topics{query}")).BodyJson["topics"]!
                 .AsArray()
                 .Select(topic => (string)topic!["name"]!),
         ];

@@ -16,7 +16,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
     private readonly TestCluster _cluster;
-    private readonly HttpClient _client;
+    private readonly HttpClient _httpClient;
 
     public TwoMemberTlsFixture()
     {
@@ -34,7 +34,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
             CustomTrustStore = { certificate },
             RevocationMode = X509RevocationMode.NoCheck,
         };
-        _client = new HttpClient(
+        _httpClient = new HttpClient(
             new SocketsHttpHandler
             {
                 SslOptions = new SslClientAuthenticationOptions { CertificateChainPolicy = chainPolicy },
@@ -58,8 +58,8 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await Task.WhenAll(_cluster.StartMemberAsync(1), _cluster.StartMemberAsync(2));
-        using var response = await _client.PostAsync(
-            GetUri(1, "/v1/sequences/mine/next"),
+        using var response = await _httpClient.PostAsync(
+            GetMemberUri(1, "/v1/sequences/mine/next"),
             content: null,
             TestContext.Current.CancellationToken
         );
@@ -71,19 +71,18 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        _client.Dispose();
+        _httpClient.Dispose();
         await _cluster.DisposeAsync();
         _folder.Dispose();
     }
 
     public async Task<string[]> GetMetricLinesAsync(int memberId) =>
-        (await _client.GetStringAsync(GetUri(memberId, "/metrics"), TestContext.Current.CancellationToken)).Split(
-            '\n',
-            StringSplitOptions.RemoveEmptyEntries
-        );
+        (
+            await _httpClient.GetStringAsync(GetMemberUri(memberId, "/metrics"), TestContext.Current.CancellationToken)
+        ).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-    private Uri GetUri(int memberId, string path) =>
-        new($"https://127.0.0.1:{_cluster.Members[memberId - 1].ApiPort}{path}");
+    private Uri GetMemberUri(int memberId, string path) =>
+        new($"https://127.0.0.1:{_cluster.MemberConfigEntries[memberId - 1].ApiPort}{path}");
 }
 
 public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : IClassFixture<TwoMemberTlsFixture>

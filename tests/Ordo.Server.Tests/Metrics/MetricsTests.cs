@@ -37,7 +37,7 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
         var response = await _api.GetAsync("/metrics");
         Assert.Equal(
             "text/plain; version=0.0.4; charset=utf-8",
-            response.Response.Content.Headers.ContentType!.ToString()
+            response.RawResponse.Content.Headers.ContentType!.ToString()
         );
         foreach (var line in response.BodyText.Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {

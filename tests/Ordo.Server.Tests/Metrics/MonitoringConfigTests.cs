@@ -19,7 +19,11 @@ public sealed class MonitoringConfigTests : IDisposable
     [Fact]
     public async Task Alert_rules_pass_their_promtool_tests()
     {
-        var result = await TestProcess.RunAsync(_deployDirectory, PromtoolPath, ["test", "rules", "alerts.test.yml"]);
+        var result = await TestChildProcess.RunAsync(
+            _deployDirectory,
+            PromtoolPath,
+            ["test", "rules", "alerts.test.yml"]
+        );
         Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
     }
 
@@ -60,7 +64,7 @@ public sealed class MonitoringConfigTests : IDisposable
             rulesFile.ToJsonString(),
             TestContext.Current.CancellationToken
         ); // JSON is YAML.
-        var result = await TestProcess.RunAsync(_folder.Path, PromtoolPath, ["check", "rules", "rules.json"]);
+        var result = await TestChildProcess.RunAsync(_folder.Path, PromtoolPath, ["check", "rules", "rules.json"]);
         Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
     }
 }

@@ -12,12 +12,12 @@ namespace Ordo.Server.Tests.Metrics;
 
 public sealed class OtlpExportTests : IAsyncLifetime
 {
-    private const string MetricsExportPath = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
-    private const string TracesExportPath = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
+    private const string MetricsExportRpcPath = "/opentelemetry.proto.collector.metrics.v1.MetricsService/Export";
+    private const string TracesExportRpcPath = "/opentelemetry.proto.collector.trace.v1.TraceService/Export";
 
     private readonly ConcurrentQueue<(string Path, string Text)> _receivedExports = [];
-    private readonly int _port = FreePorts.AllocateTcp();
-    private readonly WebApplication _collector;
+    private readonly int _collectorPort = TestPortAllocator.AllocateTcp();
+    private readonly WebApplication _fakeOtlpCollector;
 
     public OtlpExportTests()
     {
@@ -25,33 +25,34 @@ public sealed class OtlpExportTests : IAsyncLifetime
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>
-                kestrel.Listen(IPAddress.Loopback, _port, listen => listen.Protocols = HttpProtocols.Http2)
+                kestrel.Listen(IPAddress.Loopback, _collectorPort, listen => listen.Protocols = HttpProtocols.Http2)
             );
-        _collector = builder.Build();
-        _collector.Run(HandleExportAsync);
+        _fakeOtlpCollector = builder.Build();
+        _fakeOtlpCollector.Run(HandleExportAsync);
     }
 
-    public async ValueTask InitializeAsync() => await _collector.StartAsync(TestContext.Current.CancellationToken);
+    public async ValueTask InitializeAsync() =>
+        await _fakeOtlpCollector.StartAsync(TestContext.Current.CancellationToken);
 
-    public ValueTask DisposeAsync() => _collector.DisposeAsync();
+    public ValueTask DisposeAsync() => _fakeOtlpCollector.DisposeAsync();
 
     [Fact]
     public async Task Exports_metrics_and_request_traces_to_the_collector()
     {
         await using var cluster = new TestCluster(1)
         {
-            ConfigureOptions = options => options with { OtlpEndpoint = $"http://127.0.0.1:{_port}" },
+            ConfigureOptions = options => options with { OtlpEndpoint = $"http://127.0.0.1:{_collectorPort}" },
         };
         await using (TraceExporter.Start(cluster.GetMemberOptions(1)))
         {
             await cluster.StartMemberAsync(1);
-            await cluster.CreateClient(1).PostAsync("/v1/sequences/told/next");
+            await cluster.CreateApiClient(1).PostAsync("/v1/sequences/told/next");
             await cluster.StopMemberAsync(1); // The last figures are sent then.
         }
 
-        var address = $"127.0.0.1:{cluster.Members[0].ApiPort}";
-        await WaitForExportAsync(MetricsExportPath, "ordo.flush.duration", address);
-        await WaitForExportAsync(TracesExportPath, "ordo.flush", "POST /v1/sequences/{name}/next", address);
+        var address = $"127.0.0.1:{cluster.MemberConfigEntries[0].ApiPort}";
+        await WaitForExportAsync(MetricsExportRpcPath, "ordo.flush.duration", address);
+        await WaitForExportAsync(TracesExportRpcPath, "ordo.flush", "POST /v1/sequences/{name}/next", address);
     }
 
     private Task WaitForExportAsync(string path, params string[] substrings) =>

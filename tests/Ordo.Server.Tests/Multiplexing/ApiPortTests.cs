@@ -13,10 +13,10 @@ public sealed class ApiPortTests
         await using var cluster = new TestCluster(3);
         await Task.WhenAll(cluster.StartMemberAsync(1), cluster.StartMemberAsync(2), cluster.StartMemberAsync(3));
         var ids = await Task.WhenAll(
-            from member in cluster.Members
+            from member in cluster.MemberConfigEntries
             from version in new[] { HttpVersion.Version11, HttpVersion.Version20 }
             from i in Enumerable.Range(0, 5)
-            select NextAsync(member.ApiPort, version)
+            select PostNextIdAsync(member.ApiPort, version)
         );
         Assert.Equal(Enumerable.Range(1, 30), ids.Order());
     }
@@ -25,15 +25,15 @@ public sealed class ApiPortTests
     public async Task Member_restarts_on_its_port_while_clients_stay_connected()
     {
         await using var cluster = new TestCluster(1);
-        var port = cluster.Members[0].ApiPort;
-        using var http1Client = CreateClient(port, HttpVersion.Version11);
-        using var http2Client = CreateClient(port, HttpVersion.Version20);
+        var port = cluster.MemberConfigEntries[0].ApiPort;
+        using var http1Client = CreateHttpClient(port, HttpVersion.Version11);
+        using var http2Client = CreateHttpClient(port, HttpVersion.Version20);
         for (var restart = 0; restart < 3; restart++)
         {
             await cluster.StartMemberAsync(1);
             using var idleConnection = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port));
-            Assert.Equal((2 * restart) + 1, await NextAsync(http1Client));
-            Assert.Equal((2 * restart) + 2, await NextAsync(http2Client));
+            Assert.Equal((2 * restart) + 1, await PostNextIdAsync(http1Client));
+            Assert.Equal((2 * restart) + 2, await PostNextIdAsync(http2Client));
             await cluster.StopMemberAsync(1);
         }
     }
@@ -46,11 +46,11 @@ public sealed class ApiPortTests
             ConfigureOptions = options => options with { MaxConnections = 2 },
         };
         await cluster.StartMemberAsync(1);
-        var port = cluster.Members[0].ApiPort;
-        using var http1Client = CreateClient(port, HttpVersion.Version11);
-        using var http2Client = CreateClient(port, HttpVersion.Version20);
-        await NextAsync(http1Client);
-        await NextAsync(http2Client);
+        var port = cluster.MemberConfigEntries[0].ApiPort;
+        using var http1Client = CreateHttpClient(port, HttpVersion.Version11);
+        using var http2Client = CreateHttpClient(port, HttpVersion.Version20);
+        await PostNextIdAsync(http1Client);
+        await PostNextIdAsync(http2Client);
         using (var third = await RawTcpConnection.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port)))
         {
             await third.AssertClosedAsync();
@@ -61,7 +61,7 @@ public sealed class ApiPortTests
         Assert.Contains("\nordo_connections_timed_out_total 0\n", metrics, StringComparison.Ordinal);
     }
 
-    private static HttpClient CreateClient(int port, Version version) =>
+    private static HttpClient CreateHttpClient(int port, Version version) =>
         new()
         {
             BaseAddress = new Uri($"http://{IPAddress.Loopback}:{port}"),
@@ -69,13 +69,13 @@ public sealed class ApiPortTests
             DefaultVersionPolicy = HttpVersionPolicy.RequestVersionExact,
         };
 
-    private static async Task<int> NextAsync(int port, Version version)
+    private static async Task<int> PostNextIdAsync(int port, Version version)
     {
-        using var client = CreateClient(port, version);
-        return await NextAsync(client);
+        using var client = CreateHttpClient(port, version);
+        return await PostNextIdAsync(client);
     }
 
-    private static async Task<int> NextAsync(HttpClient client)
+    private static async Task<int> PostNextIdAsync(HttpClient client)
     {
         using var response = await client.PostAsync(
             "/v1/sequences/a/next",

@@ -13,9 +13,12 @@ public sealed class Http2PrefaceTests
     {
         for (var split = 0; split < Preface.Length; split++)
         {
-            Assert.Equal(DetectedProtocol.Unknown, Http2Preface.DetectProtocol(CreateByteSequence(Preface[..split])));
             Assert.Equal(
-                DetectedProtocol.Unknown,
+                DetectedProtocol.Undetermined,
+                Http2Preface.DetectProtocol(CreateByteSequence(Preface[..split]))
+            );
+            Assert.Equal(
+                DetectedProtocol.Undetermined,
                 Http2Preface.DetectProtocol(CreateByteSequence(Preface[..(split / 2)], Preface[(split / 2)..split]))
             );
             Assert.Equal(

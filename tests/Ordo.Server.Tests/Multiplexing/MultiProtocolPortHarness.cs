@@ -26,7 +26,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
         TlsHandshakeCallbackOptions? tls
     )
     {
-        Address = new IPEndPoint(address, FreePorts.AllocateTcp());
+        ListenEndPoint = new IPEndPoint(address, TestPortAllocator.AllocateTcp());
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.Logging.AddProvider(this);
         var loggerFactory = new LoggerFactory([this]);
@@ -46,13 +46,15 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
             "silent connections"
         );
         PortUnderTest = new MultiProtocolPort(ConnectionLimiter, PendingConnectionLimiter, Clock);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => PortUnderTest.Listen(kestrel, Address, tls));
+        builder
+            .WebHost.UseKestrelCore()
+            .ConfigureKestrel(kestrel => PortUnderTest.Listen(kestrel, ListenEndPoint, tls));
         MultiProtocolPort.AddServices(builder.Services);
         _app = builder.Build();
-        _app.Run(HandleRequestAsync);
+        _app.Run(EchoProtocolAndBodyAsync);
     }
 
-    public IPEndPoint Address { get; }
+    public IPEndPoint ListenEndPoint { get; }
 
     public ManualTimeProvider Clock { get; } = new();
 
@@ -77,7 +79,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
         int maxPending = 100,
         TlsHandshakeCallbackOptions? tls = null
     ) =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
             var harness = new MultiProtocolPortHarness(address, maxConnections, maxPending, tls);
             try
@@ -99,7 +101,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
         {
             try
             {
-                using var connection = await ConnectAsync();
+                using var connection = await OpenRawConnectionAsync();
             }
             catch (SocketException)
             {
@@ -110,10 +112,10 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public Task StopAsync() => _app.StopAsync(TestContext.Current.CancellationToken);
 
-    public Task<RawTcpConnection> ConnectAsync() => RawTcpConnection.ConnectAsync(ConnectEndPoint);
+    public Task<RawTcpConnection> OpenRawConnectionAsync() => RawTcpConnection.ConnectAsync(ConnectEndPoint);
 
     /// <summary>A client that speaks one protocol, with connections of its own.</summary>
-    public HttpClient CreateClient(Version version) =>
+    public HttpClient CreateHttpClient(Version version) =>
         new()
         {
             BaseAddress = new Uri($"http://{ConnectEndPoint}"),
@@ -152,14 +154,14 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
     /// <summary>The address as a client dials it.</summary>
     private IPEndPoint ConnectEndPoint =>
         new(
-            Address.Address.Equals(IPAddress.Any) ? IPAddress.Loopback
-                : Address.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
-                : Address.Address,
-            Address.Port
+            ListenEndPoint.Address.Equals(IPAddress.Any) ? IPAddress.Loopback
+                : ListenEndPoint.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback
+                : ListenEndPoint.Address,
+            ListenEndPoint.Port
         );
 
     /// <summary>Answers with the protocol; what is posted is sent back piece by piece.</summary>
-    private static async Task HandleRequestAsync(HttpContext context)
+    private static async Task EchoProtocolAndBodyAsync(HttpContext context)
     {
         await context.Response.WriteAsync(context.Request.Protocol);
         await context.Response.Body.FlushAsync();

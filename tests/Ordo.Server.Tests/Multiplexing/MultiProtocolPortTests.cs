@@ -8,14 +8,14 @@ namespace Ordo.Server.Tests.Multiplexing;
 public sealed class MultiProtocolPortTests
 {
     private const string Http1Request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
-    private const string OkStatusLine = "HTTP/1.1 200 OK\r\n";
+    private const string Http1OkStatusLine = "HTTP/1.1 200 OK\r\n";
 
     [Fact]
     public async Task Serves_both_protocols_concurrently()
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var http1Client = server.CreateClient(HttpVersion.Version11);
-        using var http2Client = server.CreateClient(HttpVersion.Version20);
+        using var http1Client = server.CreateHttpClient(HttpVersion.Version11);
+        using var http2Client = server.CreateHttpClient(HttpVersion.Version20);
         var responses = await Task.WhenAll(
             Enumerable
                 .Range(0, 40)
@@ -44,10 +44,10 @@ public sealed class MultiProtocolPortTests
     public async Task Detects_the_protocol_when_bytes_arrive_one_at_a_time()
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var http1Connection = await server.ConnectAsync();
+        using var http1Connection = await server.OpenRawConnectionAsync();
         await http1Connection.SendByteByByteAsync(Http1Request);
-        Assert.Equal(OkStatusLine, await http1Connection.ReceiveAsync(OkStatusLine.Length));
-        using var http2Connection = await server.ConnectAsync();
+        Assert.Equal(Http1OkStatusLine, await http1Connection.ReceiveAsync(Http1OkStatusLine.Length));
+        using var http2Connection = await server.OpenRawConnectionAsync();
         await http2Connection.SendByteByByteAsync(RawTcpConnection.Http2Preface + RawTcpConnection.EmptySettingsFrame);
         Assert.Equal('\u0004', (await http2Connection.ReceiveAsync(9))[3]);
     }
@@ -62,7 +62,7 @@ public sealed class MultiProtocolPortTests
     public async Task HTTP_1_0_request_without_a_body_needs_no_content_length(string request, string status)
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var connection = await server.ConnectAsync();
+        using var connection = await server.OpenRawConnectionAsync();
         await connection.SendAsync(request);
         var expected = $"HTTP/1.1 {status}\r\n";
         Assert.Equal(expected, await connection.ReceiveAsync(expected.Length));
@@ -75,15 +75,15 @@ public sealed class MultiProtocolPortTests
     public async Task Closes_and_counts_a_connection_that_stalls_for_10_seconds(string prefix)
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var connection = await server.ConnectAsync();
+        using var connection = await server.OpenRawConnectionAsync();
         await connection.SendAsync(prefix);
-        var timer = await server.Clock.WaitForNextTimerAsync();
+        var timer = await server.Clock.WaitForNextCreatedTimerAsync();
         Assert.Equal(TimeSpan.FromSeconds(10), timer.DueTime);
         timer.Fire();
         await connection.AssertClosedAsync();
         Assert.Equal(
             (1L, 0L),
-            (server.PortUnderTest.DetectionTimeoutCount, server.PendingConnectionLimiter.RejectedCount)
+            (server.PortUnderTest.ProtocolDetectionTimeoutCount, server.PendingConnectionLimiter.RejectedCount)
         );
         await AssertServesBothProtocolsAsync(server);
         Assert.Empty(server.LoggedErrors);
@@ -96,7 +96,7 @@ public sealed class MultiProtocolPortTests
     public async Task Unrecognized_bytes_get_an_HTTP_1_client_error(string bytes)
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var connection = await server.ConnectAsync();
+        using var connection = await server.OpenRawConnectionAsync();
         await connection.SendAsync(bytes);
         Assert.StartsWith("HTTP/1.1 4", await connection.ReceiveAsync(10), StringComparison.Ordinal);
         await AssertServesBothProtocolsAsync(server);
@@ -106,7 +106,7 @@ public sealed class MultiProtocolPortTests
     public async Task Garbage_after_the_preface_does_not_affect_other_connections()
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var connection = await server.ConnectAsync();
+        using var connection = await server.OpenRawConnectionAsync();
         await connection.SendAsync(RawTcpConnection.Http2Preface + new string('x', 64));
         Assert.NotEmpty(await connection.ReceiveAsync(1));
         await AssertServesBothProtocolsAsync(server);
@@ -119,11 +119,11 @@ public sealed class MultiProtocolPortTests
     public async Task Closes_immediately_when_the_client_closes_before_protocol_detection(string prefix)
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var connection = await server.ConnectAsync();
+        using var connection = await server.OpenRawConnectionAsync();
         await connection.SendAsync(prefix);
         connection.ShutdownSend();
         await connection.AssertClosedAsync();
-        Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
+        Assert.Equal(0, server.PortUnderTest.ProtocolDetectionTimeoutCount);
     }
 
     [Fact]
@@ -132,13 +132,13 @@ public sealed class MultiProtocolPortTests
         await using var server = await MultiProtocolPortHarness.StartAsync(maxPending: 1);
         for (var i = 0; i < 3; i++)
         {
-            using var connection = await server.ConnectAsync();
-            var timer = await server.Clock.WaitForNextTimerAsync();
+            using var connection = await server.OpenRawConnectionAsync();
+            var timer = await server.Clock.WaitForNextCreatedTimerAsync();
             connection.CloseWithTcpReset();
             await timer.DisposedTask;
         }
 
-        Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
+        Assert.Equal(0, server.PortUnderTest.ProtocolDetectionTimeoutCount);
         Assert.Empty(server.LoggedErrors);
     }
 
@@ -146,29 +146,33 @@ public sealed class MultiProtocolPortTests
     public async Task Closes_and_counts_connections_over_the_pending_limit()
     {
         await using var server = await MultiProtocolPortHarness.StartAsync(maxPending: 2);
-        using var first = await server.ConnectAsync();
-        using var second = await server.ConnectAsync();
-        var timers = new[] { await server.Clock.WaitForNextTimerAsync(), await server.Clock.WaitForNextTimerAsync() };
-        using var third = await server.ConnectAsync();
+        using var first = await server.OpenRawConnectionAsync();
+        using var second = await server.OpenRawConnectionAsync();
+        var timers = new[]
+        {
+            await server.Clock.WaitForNextCreatedTimerAsync(),
+            await server.Clock.WaitForNextCreatedTimerAsync(),
+        };
+        using var third = await server.OpenRawConnectionAsync();
         await third.AssertClosedAsync();
         Assert.Equal((1L, 0L), (server.PendingConnectionLimiter.RejectedCount, server.ConnectionLimiter.RejectedCount));
         await first.SendAsync(Http1Request);
-        Assert.Equal(OkStatusLine, await first.ReceiveAsync(OkStatusLine.Length));
+        Assert.Equal(Http1OkStatusLine, await first.ReceiveAsync(Http1OkStatusLine.Length));
         await Task.WhenAny(timers.Select(timer => timer.DisposedTask));
-        using var fourth = await server.ConnectAsync();
+        using var fourth = await server.OpenRawConnectionAsync();
         await fourth.SendAsync(Http1Request);
-        Assert.Equal(OkStatusLine, await fourth.ReceiveAsync(OkStatusLine.Length));
+        Assert.Equal(Http1OkStatusLine, await fourth.ReceiveAsync(Http1OkStatusLine.Length));
     }
 
     [Fact]
     public async Task Connection_limit_is_shared_by_both_protocols()
     {
         await using var server = await MultiProtocolPortHarness.StartAsync(maxConnections: 2);
-        using var http1Client = server.CreateClient(HttpVersion.Version11);
-        using var http2Client = server.CreateClient(HttpVersion.Version20);
+        using var http1Client = server.CreateHttpClient(HttpVersion.Version11);
+        using var http2Client = server.CreateHttpClient(HttpVersion.Version20);
         await http1Client.GetStringAsync("/", TestContext.Current.CancellationToken);
         await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken);
-        using var third = await server.ConnectAsync();
+        using var third = await server.OpenRawConnectionAsync();
         await third.AssertClosedAsync();
         Assert.Equal(1, server.ConnectionLimiter.RejectedCount);
         Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
@@ -183,20 +187,20 @@ public sealed class MultiProtocolPortTests
         TaskScheduler.UnobservedTaskException += OnUnobservedException;
         await using (var server = await MultiProtocolPortHarness.StartAsync())
         {
-            using var idleConnection = await server.ConnectAsync();
-            using var partialConnection = await server.ConnectAsync();
+            using var idleConnection = await server.OpenRawConnectionAsync();
+            using var partialConnection = await server.OpenRawConnectionAsync();
             await partialConnection.SendAsync(RawTcpConnection.Http2Preface[..5]);
             var timers = new[]
             {
-                await server.Clock.WaitForNextTimerAsync(),
-                await server.Clock.WaitForNextTimerAsync(),
+                await server.Clock.WaitForNextCreatedTimerAsync(),
+                await server.Clock.WaitForNextCreatedTimerAsync(),
             };
             await server.StopAsync();
-            using var listener = new TcpListener(server.Address);
+            using var listener = new TcpListener(server.ListenEndPoint);
             listener.Start();
             await Task.WhenAll(timers.Select(timer => timer.DisposedTask));
             await idleConnection.AssertClosedAsync();
-            Assert.Equal(0, server.PortUnderTest.DetectionTimeoutCount);
+            Assert.Equal(0, server.PortUnderTest.ProtocolDetectionTimeoutCount);
             Assert.Empty(server.LoggedErrors);
         }
 
@@ -212,7 +216,7 @@ public sealed class MultiProtocolPortTests
     public async Task Stop_waits_for_active_HTTP_2_requests()
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
-        using var client = server.CreateClient(HttpVersion.Version20);
+        using var client = server.CreateHttpClient(HttpVersion.Version20);
         var bodyGate = new TaskCompletionSource();
         using var content = new BlockingHttpContent(bodyGate.Task);
         using var request = new HttpRequestMessage(HttpMethod.Post, "/")
@@ -232,15 +236,15 @@ public sealed class MultiProtocolPortTests
         bodyGate.SetResult();
         Assert.Equal("HTTP/2rest", await response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken));
         await stopTask;
-        using var listener = new TcpListener(server.Address);
+        using var listener = new TcpListener(server.ListenEndPoint);
         listener.Start();
         Assert.Empty(server.LoggedErrors);
     }
 
     private static async Task AssertServesBothProtocolsAsync(MultiProtocolPortHarness server)
     {
-        using var http1Client = server.CreateClient(HttpVersion.Version11);
-        using var http2Client = server.CreateClient(HttpVersion.Version20);
+        using var http1Client = server.CreateHttpClient(HttpVersion.Version11);
+        using var http2Client = server.CreateHttpClient(HttpVersion.Version20);
         Assert.Equal("HTTP/1.1", await http1Client.GetStringAsync("/", TestContext.Current.CancellationToken));
         Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
     }

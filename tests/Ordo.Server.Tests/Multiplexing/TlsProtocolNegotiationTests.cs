@@ -10,16 +10,16 @@ namespace Ordo.Server.Tests.Multiplexing;
 /// <summary>HTTP/1.1 and HTTP/2 on one port with TLS: the handshake says which (ALPN, RFC 7301).</summary>
 public sealed class TlsProtocolNegotiationTests : IDisposable
 {
-    private readonly X509Certificate2 _certificate = CreateSelfSignedCertificate();
+    private readonly X509Certificate2 _serverCertificate = CreateSelfSignedCertificate();
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    public void Dispose() => _certificate.Dispose();
+    public void Dispose() => _serverCertificate.Dispose();
 
     [Fact]
     public async Task Each_client_gets_its_requested_protocol()
     {
-        await using var server = await StartAsync();
+        await using var server = await StartTlsServerAsync();
         using var client = new HttpClient(new SocketsHttpHandler { SslOptions = CreateClientTlsOptions() });
         var responses = new List<string>();
         foreach (
@@ -32,13 +32,13 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
             }
         )
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, $"https://{server.Address}/")
+            using var request = new HttpRequestMessage(HttpMethod.Get, $"https://{server.ListenEndPoint}/")
             {
                 Version = version,
                 VersionPolicy = HttpVersionPolicy.RequestVersionExact,
             };
-            using var response = await client.SendAsync(request, Cancellation);
-            responses.Add(await response.Content.ReadAsStringAsync(Cancellation));
+            using var response = await client.SendAsync(request, TestCancellationToken);
+            responses.Add(await response.Content.ReadAsStringAsync(TestCancellationToken));
         }
 
         Assert.Equal(["HTTP/1.1", "HTTP/2", "HTTP/1.1", "HTTP/2"], responses);
@@ -52,49 +52,52 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
     [InlineData(new string[0], "")]
     public async Task ALPN_selects_an_offered_protocol_and_prefers_HTTP_2(string[] offered, string expected)
     {
-        await using var server = await StartAsync();
-        using var stream = await ConnectAsync(server);
+        await using var server = await StartTlsServerAsync();
+        using var stream = await OpenUnauthenticatedSslStreamAsync(server);
         var options = CreateClientTlsOptions();
         options.ApplicationProtocols =
             offered.Length == 0 ? null : [.. offered.Select(name => new SslApplicationProtocol(name))];
-        await stream.AuthenticateAsClientAsync(options, Cancellation);
+        await stream.AuthenticateAsClientAsync(options, TestCancellationToken);
         Assert.Equal(expected, stream.NegotiatedApplicationProtocol.ToString());
     }
 
     [Fact]
     public async Task Handshake_fails_when_no_supported_protocol_is_offered()
     {
-        await using var server = await StartAsync();
-        using var stream = await ConnectAsync(server);
+        await using var server = await StartTlsServerAsync();
+        using var stream = await OpenUnauthenticatedSslStreamAsync(server);
         var options = CreateClientTlsOptions();
         options.ApplicationProtocols = [new SslApplicationProtocol("spdy/3")];
         await Assert.ThrowsAsync<AuthenticationException>(() =>
-            stream.AuthenticateAsClientAsync(options, Cancellation)
+            stream.AuthenticateAsClientAsync(options, TestCancellationToken)
         );
     }
 
     [Fact]
     public async Task Closes_a_cleartext_connection_without_affecting_others()
     {
-        await using var server = await StartAsync();
-        using (var connection = await server.ConnectAsync())
+        await using var server = await StartTlsServerAsync();
+        using (var connection = await server.OpenRawConnectionAsync())
         {
             await connection.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
             Assert.DoesNotContain("HTTP", await connection.ReceiveAsync(100), StringComparison.Ordinal);
         }
 
         using var client = new HttpClient(new SocketsHttpHandler { SslOptions = CreateClientTlsOptions() });
-        Assert.Equal("HTTP/1.1", await client.GetStringAsync(new Uri($"https://{server.Address}/"), Cancellation));
+        Assert.Equal(
+            "HTTP/1.1",
+            await client.GetStringAsync(new Uri($"https://{server.ListenEndPoint}/"), TestCancellationToken)
+        );
         Assert.Empty(server.LoggedErrors);
     }
 
     [Fact]
     public async Task Connection_limit_applies_to_TLS_connections()
     {
-        await using var server = await StartAsync(maxConnections: 1);
-        using var first = await ConnectAsync(server);
-        await first.AuthenticateAsClientAsync(CreateClientTlsOptions(), Cancellation);
-        using var second = await server.ConnectAsync();
+        await using var server = await StartTlsServerAsync(maxConnections: 1);
+        using var first = await OpenUnauthenticatedSslStreamAsync(server);
+        await first.AuthenticateAsClientAsync(CreateClientTlsOptions(), TestCancellationToken);
+        using var second = await server.OpenRawConnectionAsync();
         await second.AssertClosedAsync();
         Assert.Equal(1, server.ConnectionLimiter.RejectedCount);
     }
@@ -106,13 +109,13 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
             RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate?.Subject == "CN=localhost",
         };
 
-    private static async Task<SslStream> ConnectAsync(MultiProtocolPortHarness server)
+    private static async Task<SslStream> OpenUnauthenticatedSslStreamAsync(MultiProtocolPortHarness server)
     {
         var socket = new System.Net.Sockets.Socket(
             System.Net.Sockets.SocketType.Stream,
             System.Net.Sockets.ProtocolType.Tcp
         );
-        await socket.ConnectAsync(server.Address, Cancellation);
+        await socket.ConnectAsync(server.ListenEndPoint, TestCancellationToken);
         return new SslStream(new System.Net.Sockets.NetworkStream(socket, ownsSocket: true));
     }
 
@@ -123,13 +126,13 @@ public sealed class TlsProtocolNegotiationTests : IDisposable
         return request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
     }
 
-    private Task<MultiProtocolPortHarness> StartAsync(int maxConnections = 100) =>
+    private Task<MultiProtocolPortHarness> StartTlsServerAsync(int maxConnections = 100) =>
         MultiProtocolPortHarness.StartAsync(
             maxConnections,
             tls: new TlsHandshakeCallbackOptions
             {
                 OnConnection = _ =>
-                    ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificate = _certificate }),
+                    ValueTask.FromResult(new SslServerAuthenticationOptions { ServerCertificate = _serverCertificate }),
             }
         );
 }

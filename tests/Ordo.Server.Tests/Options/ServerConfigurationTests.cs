@@ -11,16 +11,19 @@ public sealed class ServerConfigurationTests : IDisposable
           {"id":2,"address":"127.0.0.1","apiPort":7420,"peerPort":7422,"data":"member-2"}]}
         """;
 
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _temporaryFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _temporaryFolder.Dispose();
 
     [Fact]
     public void Unset_settings_have_their_defaults()
     {
-        var options = ReadConfiguration(CreateJson(""), ("member", "2")).ToOptions();
-        Assert.Equal((2, 7420, 7422), (options.MemberId, options.Self.ApiPort, options.Self.PeerPort));
-        Assert.Equal(_directory["member-2"], options.DataDirectory);
+        var options = WriteAndReadConfiguration(CreateConfigFileJson(""), ("member", "2")).ToOptions();
+        Assert.Equal(
+            (2, 7420, 7422),
+            (options.MemberId, options.SelfMemberEntry.ApiPort, options.SelfMemberEntry.PeerPort)
+        );
+        Assert.Equal(_temporaryFolder["member-2"], options.DataDirectory);
         var defaults = new OrdoMemberOptions
         {
             MemberId = 2,
@@ -34,8 +37,8 @@ public sealed class ServerConfigurationTests : IDisposable
     [Fact]
     public void Reads_settings_from_the_file()
     {
-        var options = ReadConfiguration(
-                CreateJson(
+        var options = WriteAndReadConfiguration(
+                CreateConfigFileJson(
                     """
                     "member":1, "data":"elsewhere", "bootstrap":true, "listen":"*",
                     "election":{"timeoutMinMs":1000,"timeoutMaxMs":2000,"heartbeatMs":100},
@@ -72,8 +75,8 @@ public sealed class ServerConfigurationTests : IDisposable
     [Fact]
     public void Command_line_overrides_the_file_and_each_value_reports_its_source()
     {
-        var configuration = ReadConfiguration(
-            CreateJson(""" "election":{"timeoutMinMs":400,"heartbeatMs":60},"""),
+        var configuration = WriteAndReadConfiguration(
+            CreateConfigFileJson(""" "election":{"timeoutMinMs":400,"heartbeatMs":60},"""),
             ("member", "2"),
             ("election:timeoutMinMs", "500")
         );
@@ -87,7 +90,7 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Equal(new EffectiveSetting("election:timeoutMaxMs", "600", "default"), values["election:timeoutMaxMs"]);
         Assert.Equal(new EffectiveSetting("listen", "127.0.0.1", "list of members"), values["listen"]);
         Assert.Equal(new EffectiveSetting("tls:certificate", "", "default"), values["tls:certificate"]);
-        Assert.Equal(new EffectiveSetting("data", _directory["member-2"], "list of members"), values["data"]);
+        Assert.Equal(new EffectiveSetting("data", _temporaryFolder["member-2"], "list of members"), values["data"]);
         Assert.Equal(
             new EffectiveSetting("cluster:members:1:apiPort", "7420", "file"),
             values["cluster:members:1:apiPort"]
@@ -161,7 +164,9 @@ public sealed class ServerConfigurationTests : IDisposable
         Assert.Equal(
             message,
             Assert
-                .Throws<ConfigurationException>(() => ReadConfiguration(CreateJson(""), commandLine).ToOptions())
+                .Throws<ConfigurationException>(() =>
+                    WriteAndReadConfiguration(CreateConfigFileJson(""), commandLine).ToOptions()
+                )
                 .Message
         );
     }
@@ -173,7 +178,7 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Rejects_an_unknown_key(string key)
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
-            ReadConfiguration(CreateJson(""), ("member", "1"), (key, "1"))
+            WriteAndReadConfiguration(CreateConfigFileJson(""), ("member", "1"), (key, "1"))
         );
         Assert.StartsWith(
             $"{key} is '1' (command line); allowed: only the keys cluster:members, member,",
@@ -187,7 +192,9 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Rejects_a_member_with_a_missing_field()
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
-            ReadConfiguration("""{"cluster":{"members":[{"id":1,"address":"::1","apiPort":7410,"peerPort":7412}]}}""")
+            WriteAndReadConfiguration(
+                """{"cluster":{"members":[{"id":1,"address":"::1","apiPort":7410,"peerPort":7412}]}}"""
+            )
         );
         Assert.Equal("cluster:members:0:data is not set; allowed: a directory.", failure.Message);
     }
@@ -207,7 +214,9 @@ public sealed class ServerConfigurationTests : IDisposable
     [Fact]
     public void Requires_a_member_ID()
     {
-        var failure = Assert.Throws<ConfigurationException>(() => ReadConfiguration(CreateJson("")).ToOptions());
+        var failure = Assert.Throws<ConfigurationException>(() =>
+            WriteAndReadConfiguration(CreateConfigFileJson("")).ToOptions()
+        );
         Assert.Equal("No member is chosen: give --member: one of 1, 2.", failure.Message);
     }
 
@@ -215,7 +224,10 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Duplicate_member_ID_error_names_the_file_as_its_source()
     {
         var failure = Assert.Throws<ConfigurationException>(() =>
-            ReadConfiguration(CreateJson("").Replace("\"id\":2", "\"id\":1", StringComparison.Ordinal), ("member", "1"))
+            WriteAndReadConfiguration(
+                CreateConfigFileJson("").Replace("\"id\":2", "\"id\":1", StringComparison.Ordinal),
+                ("member", "1")
+            )
         );
         Assert.Equal("cluster:members is 'a list with id 1 twice' (file); allowed: each id once.", failure.Message);
     }
@@ -223,9 +235,9 @@ public sealed class ServerConfigurationTests : IDisposable
     [Fact]
     public void Rejects_a_directory_as_the_configuration_file()
     {
-        var failure = Assert.Throws<ConfigurationException>(() => ServerConfiguration.Read(_directory.Path, []));
+        var failure = Assert.Throws<ConfigurationException>(() => ServerConfiguration.Read(_temporaryFolder.Path, []));
         Assert.EndsWith(
-            "is a directory: give the file, such as " + _directory["ordo.json"] + ".",
+            "is a directory: give the file, such as " + _temporaryFolder["ordo.json"] + ".",
             failure.Message,
             StringComparison.Ordinal
         );
@@ -235,18 +247,29 @@ public sealed class ServerConfigurationTests : IDisposable
     public void Missing_or_malformed_file_gives_a_one_line_error()
     {
         var missing = Assert.Throws<ConfigurationException>(() =>
-            ServerConfiguration.Read(_directory["none.json"], [])
+            ServerConfiguration.Read(_temporaryFolder["none.json"], [])
         );
-        Assert.StartsWith($"There is no file '{_directory["none.json"]}'.", missing.Message, StringComparison.Ordinal);
-        var malformed = Assert.Throws<ConfigurationException>(() => ReadConfiguration("{ not json"));
-        Assert.StartsWith($"'{_directory["ordo.json"]}' cannot be read: ", malformed.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"There is no file '{_temporaryFolder["none.json"]}'.",
+            missing.Message,
+            StringComparison.Ordinal
+        );
+        var malformed = Assert.Throws<ConfigurationException>(() => WriteAndReadConfiguration("{ not json"));
+        Assert.StartsWith(
+            $"'{_temporaryFolder["ordo.json"]}' cannot be read: ",
+            malformed.Message,
+            StringComparison.Ordinal
+        );
         Assert.DoesNotContain('\n', missing.Message + malformed.Message);
     }
 
     [Fact]
     public void Allows_comments_in_the_file()
     {
-        Assert.Equal(1, ReadConfiguration(CreateJson("// which servers\n"), ("member", "1")).ToOptions().MemberId);
+        Assert.Equal(
+            1,
+            WriteAndReadConfiguration(CreateConfigFileJson("// which servers\n"), ("member", "1")).ToOptions().MemberId
+        );
     }
 
     [Theory]
@@ -263,12 +286,16 @@ public sealed class ServerConfigurationTests : IDisposable
             (credential, "a:secret"),
         ];
 
-        var error = Assert.Throws<ConfigurationException>(() => ReadConfiguration(CreateJson(""), values).ToOptions());
+        var error = Assert.Throws<ConfigurationException>(() =>
+            WriteAndReadConfiguration(CreateConfigFileJson(""), values).ToOptions()
+        );
 
         Assert.Contains("etcd:insecure", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", error.Message, StringComparison.Ordinal);
         Assert.True(
-            ReadConfiguration(CreateJson(""), [.. values, ("etcd:insecure", "true")]).ToOptions().AllowsInsecureEtcd
+            WriteAndReadConfiguration(CreateConfigFileJson(""), [.. values, ("etcd:insecure", "true")])
+                .ToOptions()
+                .AllowsInsecureEtcd
         );
     }
 
@@ -286,17 +313,19 @@ public sealed class ServerConfigurationTests : IDisposable
         ];
         Assert.Equal(
             "a:b",
-            Settings.EtcdUserAndPassword.GetValue(ReadConfiguration(CreateJson(""), values).ToOptions())
+            SettingDefinitions.EtcdUserAndPassword.GetValue(
+                WriteAndReadConfiguration(CreateConfigFileJson(""), values).ToOptions()
+            )
         );
     }
 
-    private static string CreateJson(string extraProperties) => "{" + extraProperties + MembersJson + "}";
+    private static string CreateConfigFileJson(string extraProperties) => "{" + extraProperties + MembersJson + "}";
 
-    private ServerConfiguration ReadConfiguration(string json, params (string Key, string Value)[] commandLine)
+    private ServerConfiguration WriteAndReadConfiguration(string json, params (string Key, string Value)[] commandLine)
     {
-        File.WriteAllText(_directory["ordo.json"], json);
+        File.WriteAllText(_temporaryFolder["ordo.json"], json);
         return ServerConfiguration.Read(
-            _directory["ordo.json"],
+            _temporaryFolder["ordo.json"],
             commandLine.Select(pair => KeyValuePair.Create(pair.Key, (string?)pair.Value))
         );
     }

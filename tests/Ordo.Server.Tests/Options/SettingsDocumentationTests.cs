@@ -5,13 +5,14 @@ namespace Ordo.Server.Tests.Options;
 /// <summary>docs/OPERATIONS.md says of every setting what the program does.</summary>
 public sealed class SettingsDocumentationTests
 {
-    public static TheoryData<string> SettingKeys => [.. Settings.All.Select(setting => setting.Key)];
+    public static TheoryData<string> SettingKeys =>
+        [.. SettingDefinitions.ForStandaloneServer.Select(setting => setting.Key)];
 
     [Theory]
     [MemberData(nameof(SettingKeys))]
     public void Every_setting_is_documented_with_its_default_and_allowed_values(string key)
     {
-        var setting = Settings.All.Single(setting => setting.Key == key);
+        var setting = SettingDefinitions.ForStandaloneServer.Single(setting => setting.Key == key);
         var row = Assert
             .Single(ReadOperationsGuide(), line => line.StartsWith($"| `{key}` |", StringComparison.Ordinal))
             .Replace("`", "", StringComparison.Ordinal);

@@ -36,7 +36,7 @@ public sealed class BackupTests
     {
         var disk = new MemoryDisk();
         var backup = BackupFile.Read(new MemoryStream(CreateBackup(out _))).State;
-        var configuration = ClusterRestore.InitializeState(
+        var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
             backup,
             new MemberId(1),
             [2, 3],
@@ -45,17 +45,17 @@ public sealed class BackupTests
             DateTimeOffset.UnixEpoch
         );
         var clusterId = configuration.ClusterId;
-        Restore(disk, configuration, backup);
+        RestoreToDisk(disk, configuration, backup);
         Assert.NotEqual(ClusterId, clusterId);
-        Assert.Throws<MemberInvariantException>(() => Restore(disk, configuration, backup));
+        Assert.Throws<MemberInvariantException>(() => RestoreToDisk(disk, configuration, backup));
 
         using var directory = MemberDirectory.Open(disk, "there", new MemberId(1));
         using var storage = directory.OpenStorage(new WalOptions());
-        var state = storage.RecoveredState.State;
+        var state = storage.RecoveredState.StateMachineState;
         Assert.True(state.Sequences.TryGet("a", out var sequence));
         Assert.Equal(41, sequence.LastId);
         Assert.NotEmpty(state.Sequences.ListActiveRestoreFences());
-        Assert.True(directory.Identity.Configuration!.IsSecure);
+        Assert.True(directory.Identity.Configuration!.RequiresPeerTls);
         Assert.Equal(
             (clusterId, 3, 2),
             (
@@ -72,7 +72,7 @@ public sealed class BackupTests
     public void Interrupted_restore_is_detected_and_can_be_repeated(string? etcdCluster)
     {
         CreateBackup(out var state);
-        var configuration = ClusterRestore.InitializeState(
+        var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
             state,
             FirstMemberId,
             [],
@@ -89,7 +89,7 @@ public sealed class BackupTests
                 var disk = new MemoryDisk();
                 using (var restore = PendingRestore.Begin(disk, "there"))
                 {
-                    disk.InjectPermanentFailure(operations);
+                    disk.InjectFailureUntilRestart(operations);
                     isFinished = Record.Exception(() => FinishRestore(restore, configuration, state)) is null;
                 }
 
@@ -108,12 +108,12 @@ public sealed class BackupTests
                 )
                 {
                     Assert.Contains("did not finish", rejection.Message, StringComparison.Ordinal);
-                    Restore(disk, configuration, state);
+                    RestoreToDisk(disk, configuration, state);
                 }
 
                 using var directory = MemberDirectory.Open(disk, "there", FirstMemberId);
                 using var storage = directory.OpenStorage(new WalOptions());
-                Assert.Equal(state.Hash, storage.RecoveredState.State.Hash);
+                Assert.Equal(state.Hash, storage.RecoveredState.StateMachineState.Hash);
             }
         }
     }
@@ -125,9 +125,16 @@ public sealed class BackupTests
     {
         CreateBackup(out var state);
         var disk = new MemoryDisk();
-        Restore(
+        RestoreToDisk(
             disk,
-            ClusterRestore.InitializeState(state, FirstMemberId, [], isSecure: false, [], DateTimeOffset.UnixEpoch),
+            ClusterRestore.ResetStateAndCreateConfiguration(
+                state,
+                FirstMemberId,
+                [],
+                isSecure: false,
+                [],
+                DateTimeOffset.UnixEpoch
+            ),
             state
         );
         foreach (
@@ -146,7 +153,7 @@ public sealed class BackupTests
         Assert.Equal(files, disk.ListFiles());
     }
 
-    private static void Restore(MemoryDisk disk, ClusterConfiguration configuration, OrdoState state)
+    private static void RestoreToDisk(MemoryDisk disk, ClusterConfiguration configuration, OrdoState state)
     {
         using var restore = PendingRestore.Begin(disk, "there");
         FinishRestore(restore, configuration, state);

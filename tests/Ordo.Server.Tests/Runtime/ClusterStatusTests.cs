@@ -9,22 +9,25 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>What a member says of the others.</summary>
 public sealed class ClusterStatusTests
 {
-    private static readonly MemberId Member1 = new(1);
-    private static readonly MemberId Member2 = new(2);
+    private static readonly MemberId Member1Id = new(1);
+    private static readonly MemberId Member2Id = new(2);
 
     [Fact]
     public void Reports_the_known_leader_before_its_status_arrives() =>
-        Assert.Equal(["follower", "leader", "unreachable"], GetRoles(leader: Member2, peerStatuses: []));
+        Assert.Equal(
+            ["follower", "leader", "unreachable"],
+            GetReportedMemberRoles(leader: Member2Id, peerStatuses: [])
+        );
 
     [Fact]
     public void Reports_a_former_leader_as_follower_despite_its_stale_status() =>
         Assert.Equal(
             ["follower", "follower", "unreachable"],
-            GetRoles(
+            GetReportedMemberRoles(
                 MemberId.None,
                 new()
                 {
-                    [Member2] = (
+                    [Member2Id] = (
                         new MemberStatus(ConsensusRole.Leader, new LogIndex(7), default, default, default),
                         new Instant(2)
                     ),
@@ -32,18 +35,18 @@ public sealed class ClusterStatusTests
             )
         );
 
-    private static IEnumerable<string> GetRoles(
+    private static IEnumerable<string> GetReportedMemberRoles(
         MemberId leader,
         Dictionary<MemberId, (MemberStatus, Instant)> peerStatuses
     )
     {
         var localInfo = new LocalMemberInfo
         {
-            Self = Member1,
+            SelfId = Member1Id,
             Term = new Term(3),
             Role = ConsensusRole.Follower,
-            Leader = leader,
-            LastIndex = default,
+            LeaderId = leader,
+            LastLogIndex = default,
             FlushedIndex = default,
             CommitIndex = default,
             AppliedIndex = default,
@@ -56,7 +59,7 @@ public sealed class ClusterStatusTests
             TopicCount = 0,
             TopicBytes = 0,
             IssuedIdCount = 0,
-            HasFreeSpace = true,
+            HasFreeDiskSpace = true,
             PeerStatuses = peerStatuses,
             Configuration = ClusterConfiguration.CreateInitial(
                 Guid.NewGuid(),

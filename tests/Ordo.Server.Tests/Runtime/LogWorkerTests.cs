@@ -14,7 +14,7 @@ public sealed class LogWorkerTests
 
     public LogWorkerTests()
     {
-        _storage = TestStorage.Open(_disk);
+        _storage = TestStorage.OpenMemberStorage(_disk);
         _worker = new LogWorker(_storage, _inputRecorder.Record);
     }
 
@@ -24,10 +24,10 @@ public sealed class LogWorkerTests
         _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
         Assert.Empty(_inputRecorder.Drain());
-        _worker.Flush();
+        _worker.FlushAndReportRecord();
         Assert.Equal(
-            new PersistedInput(1, RecordNumber: 2, HasFreeSpace: true),
-            await _inputRecorder.ExpectNextAsync<PersistedInput>()
+            new LogRecordPersistedInput(1, RecordNumber: 2, HasFreeSpace: true),
+            await _inputRecorder.ExpectNextInputAsync<LogRecordPersistedInput>()
         );
     }
 
@@ -36,34 +36,34 @@ public sealed class LogWorkerTests
     {
         _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(1), default));
         _worker.Step();
-        _worker.Flush();
-        Assert.NotEqual(Timeout.InfiniteTimeSpan, StepUntilIdle());
-        var recordCount = CountRecords();
+        _worker.FlushAndReportRecord();
+        Assert.NotEqual(Timeout.InfiniteTimeSpan, StepUntilIdleAndGetWaitTime());
+        var recordCount = CountLogRecordsOnDisk();
         Assert.Equal(LogWorkerAction.Wait, _worker.Step());
         Assert.Equal(Timeout.InfiniteTimeSpan, _worker.WaitTime);
-        Assert.Equal(recordCount + 1, CountRecords());
+        Assert.Equal(recordCount + 1, CountLogRecordsOnDisk());
     }
 
     [Fact]
     public void Snapshot_frees_space_for_a_blocked_record()
     {
-        var last = TestStorage.FillSegments(_storage, 2);
+        var last = TestStorage.AppendUntilSegmentCount(_storage, 2);
         _disk.CapacityBytes = 0;
         _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(++last), default));
         while (_worker.Step() == LogWorkerAction.Flush)
         {
-            _worker.Flush();
+            _worker.FlushAndReportRecord();
             _worker.AddJob(new LogJob(TestStorage.CreateLogRecord(++last), default));
         }
 
         Assert.True(_worker.IsWaitingForDiskSpace);
-        Assert.Contains(new FreeSpaceInput(HasFreeSpace: false), _inputRecorder.Drain());
+        Assert.Contains(new FreeSpaceChangedInput(HasFreeSpace: false), _inputRecorder.Drain());
         Assert.Equal(LogWorkerAction.Wait, _worker.Step());
 
         _worker.AddJob(new LogJob(Record: null, new LogIndex(last - 1)));
         Assert.Equal(LogWorkerAction.Continue, _worker.Step());
         Assert.Equal(LogWorkerAction.Flush, _worker.Step());
-        Assert.Equal(last, _worker.Flush().PersistBatch.PersistId);
+        Assert.Equal(last, _worker.FlushAndReportRecord().PersistBatch.PersistId);
         Assert.False(_worker.IsWaitingForDiskSpace);
     }
 
@@ -76,12 +76,12 @@ public sealed class LogWorkerTests
         );
     }
 
-    private TimeSpan StepUntilIdle()
+    private TimeSpan StepUntilIdleAndGetWaitTime()
     {
         while (_worker.Step() != LogWorkerAction.Wait) { }
 
         return _worker.WaitTime;
     }
 
-    private int CountRecords() => LogInspector.Read(_disk).OfType<ScannedRecord>().Count();
+    private int CountLogRecordsOnDisk() => LogInspector.Read(_disk).OfType<ScannedRecord>().Count();
 }

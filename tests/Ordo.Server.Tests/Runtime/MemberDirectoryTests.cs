@@ -8,16 +8,16 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>A directory over which a member has started must have its log (PROMISES 9).</summary>
 public sealed class MemberDirectoryTests
 {
-    private static readonly MemberId Self = new(1);
+    private static readonly MemberId LocalMemberId = new(1);
 
     [Fact]
     public void Missing_log_prevents_the_member_from_starting()
     {
         var disk = new MemoryDisk();
-        using (var directory = MemberDirectory.Open(disk, "data", Self))
+        using (var directory = MemberDirectory.Open(disk, "data", LocalMemberId))
         {
             directory.UpdateIdentity(
-                BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), [Self], () =>
+                BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
                     directory.Identity.DirectoryId
                 )[0]
             );
@@ -31,7 +31,7 @@ public sealed class MemberDirectoryTests
             disk.DeleteFile(name);
         }
 
-        using var reopened = MemberDirectory.Open(disk, "data", Self);
+        using var reopened = MemberDirectory.Open(disk, "data", LocalMemberId);
         var exception = Assert.Throws<MemberInvariantException>(() => reopened.OpenStorage(new WalOptions()));
         Assert.Contains("its log is gone", exception.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(disk.ListFiles(), name => name.StartsWith("wal-", StringComparison.Ordinal));
@@ -44,20 +44,22 @@ public sealed class MemberDirectoryTests
         {
             var disk = new MemoryDisk();
             Guid oldDirectoryId;
-            using (var directory = MemberDirectory.Open(disk, "data", Self))
+            using (var directory = MemberDirectory.Open(disk, "data", LocalMemberId))
             {
                 oldDirectoryId = directory.Identity.DirectoryId;
                 directory.UpdateIdentity(
-                    BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), [Self], () => oldDirectoryId)[0]
+                    BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
+                        oldDirectoryId
+                    )[0]
                 );
                 directory.OpenStorage(new WalOptions()).Dispose();
                 directory.UpdateIdentity(directory.Identity with { HasEverStarted = true });
-                disk.InjectPermanentFailure(operations);
+                disk.InjectFailureUntilRestart(operations);
                 _ = Record.Exception(directory.QuarantineAndReset);
             }
 
             disk.SimulatePowerLoss(new SeededRandom((ulong)operations));
-            using var reopened = MemberDirectory.Open(disk, "data", Self);
+            using var reopened = MemberDirectory.Open(disk, "data", LocalMemberId);
             if (reopened.Identity.DirectoryId == oldDirectoryId)
             {
                 Assert.InRange(operations, 0, 4); // Nothing has happened: the member asks again.
@@ -67,9 +69,9 @@ public sealed class MemberDirectoryTests
 
             Assert.Null(reopened.Identity.Configuration);
             reopened.UpdateIdentity(
-                BootstrapMachine.CreateDirectoryIdentities(Guid.NewGuid(), [Self], () => reopened.Identity.DirectoryId)[
-                    0
-                ]
+                BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
+                    reopened.Identity.DirectoryId
+                )[0]
             ); // Another cluster would refuse a log of before.
             Assert.Equal(1UL, reopened.OpenStorage(new WalOptions()).RecoveredState.IncarnationRecord.RecordNumber);
         }
@@ -79,9 +81,9 @@ public sealed class MemberDirectoryTests
     public void Directory_belongs_to_one_member_and_is_locked_while_open()
     {
         var disk = new MemoryDisk();
-        using (MemberDirectory.Open(disk, "data", Self))
+        using (MemberDirectory.Open(disk, "data", LocalMemberId))
         {
-            Assert.Throws<DirectoryLockedException>(() => MemberDirectory.Open(disk, "data", Self));
+            Assert.Throws<DirectoryLockedException>(() => MemberDirectory.Open(disk, "data", LocalMemberId));
         }
 
         Assert.Contains(
@@ -89,6 +91,6 @@ public sealed class MemberDirectoryTests
             Assert.Throws<MemberInvariantException>(() => MemberDirectory.Open(disk, "data", new MemberId(2))).Message,
             StringComparison.Ordinal
         );
-        MemberDirectory.Open(disk, "data", Self).Dispose();
+        MemberDirectory.Open(disk, "data", LocalMemberId).Dispose();
     }
 }

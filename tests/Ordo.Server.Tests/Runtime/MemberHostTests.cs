@@ -14,31 +14,33 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>The shell answers everybody, whatever ends the member.</summary>
 public sealed class MemberHostTests : IDisposable
 {
-    private static readonly TimeSpan LongDeadline = TimeSpan.FromHours(1);
+    private static readonly TimeSpan LongRequestDeadline = TimeSpan.FromHours(1);
 
     private readonly MemoryDisk _disk = new();
     private readonly RecordingLogger _logger = new();
-    private readonly FakeTimeProvider _time = new();
+    private readonly FakeTimeProvider _timeProvider = new();
 
     [Fact]
     public async Task Stopping_fails_requests_that_wait_for_a_leader()
     {
-        await using var host = StartNewHost(members: 3);
-        var command = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
-        var read = host.ReadAsync(_ => true, local: false, LongDeadline);
-        await host.ReadAsync(_ => true, local: true, LongDeadline); // By now both were turned.
+        await using var host = InitializeDirectoryAndStartHost(members: 3);
+        var command = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        var read = host.ReadAsync(_ => true, local: false, LongRequestDeadline);
+        await host.ReadAsync(_ => true, local: true, LongRequestDeadline); // By now both were turned.
         await host.StopAsync();
         Assert.Equal(
             FailureKind.Unavailable,
-            (await command.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+            (await command.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
                 .Failure!
                 .Value
                 .Kind
         );
         Assert.NotNull(
-            (await read.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken)).Failure
+            (
+                await read.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken)
+            ).Failure
         );
-        Assert.Null(await host.Stopped);
+        Assert.Null(await host.StopReasonTask);
     }
 
     /// <summary>
@@ -48,25 +50,28 @@ public sealed class MemberHostTests : IDisposable
     public async Task Disk_failure_fails_in_flight_and_queued_commands()
     {
         var observableDisk = new ObservableDisk(_disk);
-        await using var host = StartNewHost(members: 1, observableDisk);
+        await using var host = InitializeDirectoryAndStartHost(members: 1, observableDisk);
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                 .Result
                 .FirstIdOrOffset
         );
 
-        var (flushStarted, failFlush) = (CreateSignal(), new ManualResetEventSlim());
+        var (flushStarted, failFlush) = (CreateCompletionSource(), new ManualResetEventSlim());
         observableDisk.OnFlush = () =>
         {
             flushStarted.TrySetResult();
             failFlush.Wait();
             throw new IOException("The disk is gone.");
         };
-        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
-        await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        await flushStarted.Task.WaitAsync(
+            MemberInputRecorder.DefaultWaitTimeout,
+            TestContext.Current.CancellationToken
+        );
 
-        var (stepStarted, resumeStep) = (CreateSignal(), new ManualResetEventSlim());
+        var (stepStarted, resumeStep) = (CreateCompletionSource(), new ManualResetEventSlim());
         var blockingRead = host.ReadAsync(
             _ =>
             {
@@ -75,47 +80,55 @@ public sealed class MemberHostTests : IDisposable
                 return true;
             },
             local: true,
-            LongDeadline
+            LongRequestDeadline
         );
-        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
-        var queued = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
+        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
+        var queued = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
         failFlush.Set();
         Assert.Contains(
             "The disk is gone.",
-            await host.Stopped.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken),
+            await host.StopReasonTask.WaitAsync(
+                MemberInputRecorder.DefaultWaitTimeout,
+                TestContext.Current.CancellationToken
+            ),
             StringComparison.Ordinal
         );
         resumeStep.Set();
 
         Assert.Equal(
             FailureKind.OutcomeUnknown,
-            (await inFlight.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+            (await inFlight.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
                 .Failure!
                 .Value
                 .Kind
         );
         Assert.Equal(
             FailureKind.Unavailable,
-            (await queued.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+            (await queued.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
                 .Failure!
                 .Value
                 .Kind
         );
         Assert.True((await blockingRead).Value);
-        var afterStop = await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
+        var afterStop = await host.SubmitAsync(
+            Principal.System,
+            new NextIdsCommand("a"),
+            session: null,
+            LongRequestDeadline
+        );
         Assert.Contains("stopping", afterStop.Failure!.Value.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Invalid_command_throws_without_stopping_the_member()
     {
-        await using var host = StartNewHost(members: 1);
+        await using var host = InitializeDirectoryAndStartHost(members: 1);
         await Assert.ThrowsAsync<ArgumentException>(() =>
-            host.SubmitAsync(Principal.System, new NextIdsCommand("a", Count: -1), session: null, LongDeadline)
+            host.SubmitAsync(Principal.System, new NextIdsCommand("a", Count: -1), session: null, LongRequestDeadline)
         );
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                 .Result
                 .FirstIdOrOffset
         );
@@ -124,7 +137,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Peer_of_another_cluster_is_rejected_and_logged_once_a_minute()
     {
-        await using var host = StartNewHost(members: 3);
+        await using var host = InitializeDirectoryAndStartHost(members: 3);
         var foreignIdentity = CreateDirectoryIdentities(3)[1];
         var handshake = new Handshake(
             new MemberId(2),
@@ -142,7 +155,7 @@ public sealed class MemberHostTests : IDisposable
         Assert.EndsWith("is data.", line, StringComparison.Ordinal);
         Assert.Contains("belongs to cluster", host.PeerRejectionReason, StringComparison.Ordinal);
 
-        _time.Advance(TimeSpan.FromSeconds(61));
+        _timeProvider.Advance(TimeSpan.FromSeconds(61));
         ((IPeerHost)host).HandleHandshake(handshake);
         Assert.Equal(2, GetPeerRejectionWarnings().Count);
         var identity = GetDirectoryIdentity(host);
@@ -163,12 +176,12 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Rejects_a_peer_below_the_cluster_feature_level()
     {
-        await using var host = StartNewHost(members: 1);
+        await using var host = InitializeDirectoryAndStartHost(members: 1);
         var outdatedHandshake = new Handshake(
             new MemberId(2),
             new MemberId(1),
             Guid.NewGuid(),
-            Configuration: null,
+            SenderConfiguration: null,
             MaxFeatureLevel: FeatureLevel.Initial
         );
         Assert.DoesNotContain(
@@ -183,7 +196,7 @@ public sealed class MemberHostTests : IDisposable
                     Principal.System,
                     new SetTopicCommand("news", default),
                     session: null,
-                    LongDeadline
+                    LongRequestDeadline
                 )
             )
                 .Result
@@ -197,12 +210,12 @@ public sealed class MemberHostTests : IDisposable
     {
         MemoryDisk copy;
         IncarnationRecord acknowledged;
-        await using (var host = StartNewHost(members: 3))
+        await using (var host = InitializeDirectoryAndStartHost(members: 3))
         {
             copy = _disk.Copy();
         }
 
-        await using (var host = StartExistingHost(members: 3))
+        await using (var host = StartHostOnExistingDirectory(members: 3))
         {
             acknowledged = Assert.IsType<IncarnationRecord>(
                 MemberDirectory.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Incarnations[^1]
@@ -210,19 +223,19 @@ public sealed class MemberHostTests : IDisposable
         }
 
         copy.SimulateProcessKill();
-        await using (var host = StartExistingHost(members: 3, copy))
+        await using (var host = StartHostOnExistingDirectory(members: 3, copy))
         {
             var pendingCommand = host.SubmitAsync(
                 Principal.System,
                 new NextIdsCommand("a"),
                 session: null,
-                LongDeadline
+                LongRequestDeadline
             );
             Assert.NotNull(((IPeerHost)host).HandleHandshake(CreatePeerHandshake(host, acknowledged)));
             Assert.Equal(FailureKind.Unavailable, (await pendingCommand).Failure!.Value.Kind);
             Assert.Contains(
                 "older copy",
-                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                     .Failure!
                     .Value
                     .Reason,
@@ -230,15 +243,15 @@ public sealed class MemberHostTests : IDisposable
             );
             Assert.Contains("older copy", Assert.Single(_logger.GetMessages(LogLevel.Error)), StringComparison.Ordinal);
             Assert.Equal(BootstrapState.RolledBack, host.BootstrapState);
-            Assert.False(host.Stopped.IsCompleted);
+            Assert.False(host.StopReasonTask.IsCompleted);
         }
 
-        await using (var host = new MemberHost(CreateOptions(3), _logger, copy, _time))
+        await using (var host = new MemberHost(CreateHostOptions(3), _logger, copy, _timeProvider))
         {
             host.Start();
             Assert.Contains(
                 "older copy",
-                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+                (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                     .Failure!
                     .Value
                     .Reason,
@@ -246,22 +259,22 @@ public sealed class MemberHostTests : IDisposable
             );
         }
 
-        await using var upToDateHost = StartExistingHost(members: 3);
+        await using var upToDateHost = StartHostOnExistingDirectory(members: 3);
         Assert.Null(((IPeerHost)upToDateHost).HandleHandshake(CreatePeerHandshake(upToDateHost, acknowledged)));
     }
 
     [Fact]
     public async Task Corrupt_directory_is_reset_only_when_a_new_generation_is_expected()
     {
-        await StartNewHost(members: 3).DisposeAsync();
+        await InitializeDirectoryAndStartHost(members: 3).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
-        await using var host = StartExistingHost(members: 3);
-        var corruptHandshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
-        Assert.True(corruptHandshake.IsCorrupt);
+        await using var host = StartHostOnExistingDirectory(members: 3);
+        var corruptHandshake = ((IPeerHost)host).CreateOutgoingHandshake(new MemberId(2));
+        Assert.True(corruptHandshake.IsSenderDirectoryCorrupt);
         Assert.NotNull(((IPeerHost)host).HandleHandshake(CreatePeerHandshake(host, default)));
         Assert.Contains(
             "is damaged at offset 64",
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                 .Failure!
                 .Value
                 .Reason,
@@ -269,8 +282,8 @@ public sealed class MemberHostTests : IDisposable
         );
         Assert.Contains("wal-0000000000000001.log", _disk.ListFiles());
 
-        var nextConfiguration = corruptHandshake.Configuration!.WithMember(
-            corruptHandshake.Configuration[1]! with
+        var nextConfiguration = corruptHandshake.SenderConfiguration!.WithMember(
+            corruptHandshake.SenderConfiguration[1]! with
             {
                 Id = new MemberId(1, Generation: 1),
                 DirectoryId = Guid.Empty,
@@ -280,16 +293,16 @@ public sealed class MemberHostTests : IDisposable
         ((IPeerHost)host).HandleHandshake(
             CreatePeerHandshake(host, default) with
             {
-                Configuration = nextConfiguration,
+                SenderConfiguration = nextConfiguration,
             }
         );
-        await _logger.WaitForAsync(LogLevel.Warning, "the member begins anew");
-        var resetHandshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
+        await _logger.WaitForMessageAsync(LogLevel.Warning, "the member begins anew");
+        var resetHandshake = ((IPeerHost)host).CreateOutgoingHandshake(new MemberId(2));
         Assert.Equal(
             (null, false, false),
             (
-                resetHandshake.Configuration,
-                resetHandshake.IsCorrupt,
+                resetHandshake.SenderConfiguration,
+                resetHandshake.IsSenderDirectoryCorrupt,
                 resetHandshake.DirectoryId == corruptHandshake.DirectoryId
             )
         );
@@ -303,20 +316,23 @@ public sealed class MemberHostTests : IDisposable
                 default(IncarnationRecord)
             )
         );
-        await _logger.WaitForAsync(LogLevel.Information, "Member 1 has joined cluster");
+        await _logger.WaitForMessageAsync(LogLevel.Information, "Member 1 has joined cluster");
         Assert.Equal(BootstrapState.Bootstrapped, host.BootstrapState);
     }
 
     [Fact]
     public async Task Corrupt_directory_needed_for_quorum_stops_the_member_and_is_preserved()
     {
-        await StartNewHost(members: 1).DisposeAsync();
+        await InitializeDirectoryAndStartHost(members: 1).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
-        await using var host = new MemberHost(CreateOptions(1), _logger, _disk, _time);
+        await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk, _timeProvider);
         host.Start();
         Assert.Contains(
             "is damaged at offset 64",
-            await host.Stopped.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken),
+            await host.StopReasonTask.WaitAsync(
+                MemberInputRecorder.DefaultWaitTimeout,
+                TestContext.Current.CancellationToken
+            ),
             StringComparison.Ordinal
         );
         Assert.Contains("wal-0000000000000001.log", _disk.ListFiles());
@@ -326,27 +342,30 @@ public sealed class MemberHostTests : IDisposable
     public async Task Stops_despite_a_hung_disk_and_unlocks_the_directory_when_it_recovers()
     {
         var observableDisk = new ObservableDisk(_disk);
-        var host = StartNewHost(members: 1, observableDisk);
+        var host = InitializeDirectoryAndStartHost(members: 1, observableDisk);
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                 .Result
                 .FirstIdOrOffset
         );
-        var (flushStarted, resumeFlush) = (CreateSignal(), new ManualResetEventSlim());
+        var (flushStarted, resumeFlush) = (CreateCompletionSource(), new ManualResetEventSlim());
         observableDisk.OnFlush = () =>
         {
             flushStarted.TrySetResult();
             resumeFlush.Wait();
         };
-        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline);
-        await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        var inFlight = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        await flushStarted.Task.WaitAsync(
+            MemberInputRecorder.DefaultWaitTimeout,
+            TestContext.Current.CancellationToken
+        );
         await host.DisposeAsync()
             .AsTask()
-            .WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+            .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
         Assert.Equal(
             FailureKind.OutcomeUnknown,
-            (await inFlight.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken))
+            (await inFlight.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken))
                 .Failure!
                 .Value
                 .Kind
@@ -358,7 +377,7 @@ public sealed class MemberHostTests : IDisposable
         while (_disk.TryLockFile(StorageLock.FileName) is null)
         {
             Assert.True(
-                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultTimeout,
+                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultWaitTimeout,
                 "The directory stays locked."
             );
             await Task.Yield();
@@ -378,8 +397,8 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Failed_step_notifies_every_caller_exactly_once()
     {
-        await using var host = StartNewHost(members: 3);
-        var (stepStarted, resumeStep) = (CreateSignal(), new ManualResetEventSlim());
+        await using var host = InitializeDirectoryAndStartHost(members: 3);
+        var (stepStarted, resumeStep) = (CreateCompletionSource(), new ManualResetEventSlim());
         var blockingRead = host.ReadAsync(
             _ =>
             {
@@ -388,22 +407,31 @@ public sealed class MemberHostTests : IDisposable
                 return true;
             },
             local: true,
-            LongDeadline
+            LongRequestDeadline
         );
-        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        await stepStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
 
         var callers = new CountingCallback[] { new(), new(), new() };
         var term = new Term(1000);
-        Assert.Null(host.TrySubmit(callers[0], Principal.System, new NextIdsCommand("a"), session: null, LongDeadline));
+        Assert.Null(
+            host.TrySubmit(callers[0], Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline)
+        );
         await ((IPeerHost)host).HandleMessageAsync(new MemberId(2), new Heartbeat(term, default, 1));
-        Assert.Null(host.TrySubmit(callers[1], Principal.System, new NextIdsCommand("a"), session: null, LongDeadline));
+        Assert.Null(
+            host.TrySubmit(callers[1], Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline)
+        );
         await ((IPeerHost)host).HandleMessageAsync(new MemberId(3), new Heartbeat(term, default, 1));
-        Assert.Null(host.TrySubmit(callers[2], Principal.System, new NextIdsCommand("a"), session: null, LongDeadline));
+        Assert.Null(
+            host.TrySubmit(callers[2], Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline)
+        );
         resumeStep.Set();
         Assert.True((await blockingRead).Value);
         Assert.Contains(
             "Two leaders",
-            await host.Stopped.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken),
+            await host.StopReasonTask.WaitAsync(
+                MemberInputRecorder.DefaultWaitTimeout,
+                TestContext.Current.CancellationToken
+            ),
             StringComparison.Ordinal
         );
         await host.StopAsync();
@@ -413,22 +441,25 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Startup_on_a_full_disk_resumes_when_space_is_freed()
     {
-        await StartNewHost(members: 1).DisposeAsync();
+        await InitializeDirectoryAndStartHost(members: 1).DisposeAsync();
         _disk.CapacityBytes = 0;
-        await using var host = new MemberHost(CreateOptions(1), _logger, _disk, _time);
+        await using var host = new MemberHost(CreateHostOptions(1), _logger, _disk, _timeProvider);
         host.Start();
         Assert.Equal(
             FailureKind.Unavailable,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                 .Failure!
                 .Value
                 .Kind
         );
         _disk.CapacityBytes = long.MaxValue;
-        await host.Started.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+        await host.StartupFinishedTask.WaitAsync(
+            MemberInputRecorder.DefaultWaitTimeout,
+            TestContext.Current.CancellationToken
+        );
         Assert.Equal(
             1,
-            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongDeadline))
+            (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
                 .Result
                 .FirstIdOrOffset
         );
@@ -437,13 +468,13 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task Unreachable_peer_logs_one_warning()
     {
-        await using var host = StartNewHost(members: 2);
-        await _logger.WaitForAsync(LogLevel.Debug, "Not connected to member 2");
+        await using var host = InitializeDirectoryAndStartHost(members: 2);
+        await _logger.WaitForMessageAsync(LogLevel.Debug, "Not connected to member 2");
         Assert.Empty(_logger.GetMessages(LogLevel.Warning));
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            _time.Advance(TimeSpan.FromSeconds(6));
-            await _logger.WaitForAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 is out of reach for");
+            _timeProvider.Advance(TimeSpan.FromSeconds(6));
+            await _logger.WaitForMessageAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 is out of reach for");
         }
 
         Assert.Single(_logger.GetMessages(LogLevel.Warning));
@@ -452,7 +483,7 @@ public sealed class MemberHostTests : IDisposable
     [Fact]
     public async Task New_directory_logs_a_warning_only_without_bootstrap()
     {
-        await using (var host = new MemberHost(CreateOptions(3), _logger, new MemoryDisk(), _time))
+        await using (var host = new MemberHost(CreateHostOptions(3), _logger, new MemoryDisk(), _timeProvider))
         {
             host.Start();
             Assert.Contains(
@@ -463,18 +494,18 @@ public sealed class MemberHostTests : IDisposable
         }
 
         await using var bootstrapping = new MemberHost(
-            CreateOptions(3) with
+            CreateHostOptions(3) with
             {
                 AllowsBootstrap = true,
             },
             _logger,
             new MemoryDisk(),
-            _time
+            _timeProvider
         );
         bootstrapping.Start();
         Assert.NotNull(
             ((IPeerHost)bootstrapping).HandleHandshake(
-                new Handshake(new MemberId(2), new MemberId(1), Guid.NewGuid(), Configuration: null)
+                new Handshake(new MemberId(2), new MemberId(1), Guid.NewGuid(), SenderConfiguration: null)
             )
         );
         Assert.Single(_logger.GetMessages(LogLevel.Warning));
@@ -483,26 +514,26 @@ public sealed class MemberHostTests : IDisposable
 
     public void Dispose() => _logger.Dispose();
 
-    private MemberHost StartNewHost(int members, IDisk? disk = null)
+    private MemberHost InitializeDirectoryAndStartHost(int members, IDisk? disk = null)
     {
         using (var directory = MemberDirectory.Open(_disk, "data", new MemberId(1)))
         {
             directory.UpdateIdentity(CreateDirectoryIdentities(members)[0]);
         }
 
-        return StartExistingHost(members, disk);
+        return StartHostOnExistingDirectory(members, disk);
     }
 
-    private MemberHost StartExistingHost(int members, IDisk? disk = null)
+    private MemberHost StartHostOnExistingDirectory(int members, IDisk? disk = null)
     {
-        var host = new MemberHost(CreateOptions(members), _logger, disk ?? _disk, _time);
+        var host = new MemberHost(CreateHostOptions(members), _logger, disk ?? _disk, _timeProvider);
         host.Start();
-        host.Started.WaitAsync(MemberInputRecorder.DefaultTimeout).GetAwaiter().GetResult();
+        host.StartupFinishedTask.WaitAsync(MemberInputRecorder.DefaultWaitTimeout).GetAwaiter().GetResult();
         return host;
     }
 
     private static IReadOnlyList<DirectoryIdentity> CreateDirectoryIdentities(int members) =>
-        BootstrapMachine.CreateDirectoryIdentities(
+        BootstrapMachine.CreateBootstrappedIdentities(
             Guid.NewGuid(),
             [.. Enumerable.Range(1, members).Select(id => new MemberId(id))],
             Guid.NewGuid
@@ -523,12 +554,12 @@ public sealed class MemberHostTests : IDisposable
 
     private static DirectoryIdentity GetDirectoryIdentity(MemberHost host)
     {
-        var handshake = ((IPeerHost)host).BeginHandshake(new MemberId(2));
-        return new DirectoryIdentity(handshake.From, handshake.DirectoryId, handshake.Configuration);
+        var handshake = ((IPeerHost)host).CreateOutgoingHandshake(new MemberId(2));
+        return new DirectoryIdentity(handshake.From, handshake.DirectoryId, handshake.SenderConfiguration);
     }
 
     /// <summary>Options of member 1; nobody listens at the addresses of the others.</summary>
-    private static MemberHostOptions CreateOptions(int members) =>
+    private static MemberHostOptions CreateHostOptions(int members) =>
         new()
         {
             SelfId = 1,
@@ -541,7 +572,8 @@ public sealed class MemberHostTests : IDisposable
             DataDirectory = "data",
         };
 
-    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateCompletionSource() =>
+        new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private IReadOnlyList<string> GetPeerRejectionWarnings() =>
         [

@@ -7,30 +7,33 @@ namespace Ordo.Server.Tests.Runtime;
 internal sealed class MemberInputRecorder
 {
     /// <summary>How long a test waits for what must come: far longer than it takes.</summary>
-    public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan DefaultWaitTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly Channel<MemberInput> _inputs = Channel.CreateUnbounded<MemberInput>();
+    private readonly Channel<MemberInput> _recordedInputChannel = Channel.CreateUnbounded<MemberInput>();
 
     public void Record(MemberInput input)
     {
         if (input is not SnapshotPartWrittenInput)
         {
-            _inputs.Writer.TryWrite(input);
+            _recordedInputChannel.Writer.TryWrite(input);
         }
     }
 
     /// <summary>The next thing that is told; it must be of this kind.</summary>
-    public async Task<T> ExpectNextAsync<T>()
+    public async Task<T> ExpectNextInputAsync<T>()
         where T : MemberInput =>
         Assert.IsType<T>(
-            await _inputs.Reader.ReadAsync().AsTask().WaitAsync(DefaultTimeout, TestContext.Current.CancellationToken)
+            await _recordedInputChannel
+                .Reader.ReadAsync()
+                .AsTask()
+                .WaitAsync(DefaultWaitTimeout, TestContext.Current.CancellationToken)
         );
 
     /// <summary>Everything that was told and not taken yet.</summary>
     public IReadOnlyList<MemberInput> Drain()
     {
         List<MemberInput> remaining = [];
-        while (_inputs.Reader.TryRead(out var input))
+        while (_recordedInputChannel.Reader.TryRead(out var input))
         {
             remaining.Add(input);
         }

@@ -8,7 +8,7 @@ internal sealed class RecordingLogger : ILoggerFactory, ILogger
 {
     private readonly Lock _lock = new();
     private readonly List<(LogLevel Level, string Text)> _entries = [];
-    private readonly Channel<bool> _entryAdded = Channel.CreateUnbounded<bool>();
+    private readonly Channel<bool> _entryAddedSignalChannel = Channel.CreateUnbounded<bool>();
 
     /// <summary>All lines from a level on.</summary>
     public IReadOnlyList<string> GetMessages(LogLevel minLevel)
@@ -20,14 +20,14 @@ internal sealed class RecordingLogger : ILoggerFactory, ILogger
     }
 
     /// <summary>Waits until a line of a level has some words. For one waiter at a time.</summary>
-    public async Task WaitForAsync(LogLevel minLevel, string text)
+    public async Task WaitForMessageAsync(LogLevel minLevel, string text)
     {
         while (!GetMessages(minLevel).Any(line => line.Contains(text, StringComparison.Ordinal)))
         {
-            await _entryAdded
+            await _entryAddedSignalChannel
                 .Reader.ReadAsync(TestContext.Current.CancellationToken)
                 .AsTask()
-                .WaitAsync(MemberInputRecorder.DefaultTimeout);
+                .WaitAsync(MemberInputRecorder.DefaultWaitTimeout);
         }
     }
 
@@ -44,7 +44,7 @@ internal sealed class RecordingLogger : ILoggerFactory, ILogger
             _entries.Add((logLevel, formatter(state, exception)));
         }
 
-        _entryAdded.Writer.TryWrite(true);
+        _entryAddedSignalChannel.Writer.TryWrite(true);
     }
 
     public bool IsEnabled(LogLevel logLevel) => true;

@@ -14,48 +14,51 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     private readonly MemberInputRecorder _inputRecorder = new();
     private readonly RecordingLogger _logger = new();
     private readonly MemberMetrics _metrics = new();
-    private readonly List<Exception> _failures = [];
+    private readonly List<Exception> _reportedExceptions = [];
     private readonly List<LogIndex> _compactedLogIndexes = [];
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly CancellationTokenSource _shutdownTokenSource = new();
     private readonly MemberStorage _storage;
     private readonly SnapshotJobRunner _runner;
 
     public SnapshotJobRunnerTests()
     {
-        _storage = TestStorage.Open(_disk);
+        _storage = TestStorage.OpenMemberStorage(_disk);
         _runner = new SnapshotJobRunner(
             _storage,
             _compactedLogIndexes.Add,
             _metrics,
             _inputRecorder.Record,
-            _failures.Add,
+            _reportedExceptions.Add,
             _logger,
-            _stopSource.Token
+            _shutdownTokenSource.Token
         );
     }
 
     [Fact]
     public async Task Installing_a_snapshot_compacts_the_log()
     {
-        var last = TestStorage.FillSegments(_storage, 4);
-        using (var log = new StorageThread(_storage, _metrics, "test", _ => { }, _failures.Add))
+        var last = TestStorage.AppendUntilSegmentCount(_storage, 4);
+        using (var log = new StorageThread(_storage, _metrics, "test", _ => { }, _reportedExceptions.Add))
         {
             var runner = new SnapshotJobRunner(
                 _storage,
                 log.EnqueueLogCompaction,
                 _metrics,
                 _inputRecorder.Record,
-                _failures.Add,
+                _reportedExceptions.Add,
                 _logger,
-                _stopSource.Token
+                _shutdownTokenSource.Token
             );
             runner.ScheduleJobs(TestStorage.CreateInstallSnapshotEffects(last));
-            Assert.Equal(new LogIndex(last), (await _inputRecorder.ExpectNextAsync<SnapshotInstalledInput>()).Index);
+            Assert.Equal(
+                new LogIndex(last),
+                (await _inputRecorder.ExpectNextInputAsync<SnapshotInstalledInput>()).Index
+            );
             await runner.WhenIdle;
         }
 
         Assert.Equal(1, _storage.LogSegmentCount);
-        Assert.Empty(_failures);
+        Assert.Empty(_reportedExceptions);
     }
 
     [Fact]
@@ -65,13 +68,13 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         _runner.ScheduleJobs(TestStorage.CreateInstallSnapshotEffects(5));
         Assert.Equal(
             new SnapshotInstallFailedInput(new LogIndex(5)),
-            await _inputRecorder.ExpectNextAsync<SnapshotInstallFailedInput>()
+            await _inputRecorder.ExpectNextInputAsync<SnapshotInstallFailedInput>()
         );
         _disk.CapacityBytes = long.MaxValue;
         _runner.ScheduleJobs(TestStorage.CreateInstallSnapshotEffects(5));
-        await _inputRecorder.ExpectNextAsync<SnapshotInstalledInput>();
+        await _inputRecorder.ExpectNextInputAsync<SnapshotInstalledInput>();
         Assert.Equal([new LogIndex(5)], _compactedLogIndexes);
-        Assert.Empty(_failures);
+        Assert.Empty(_reportedExceptions);
     }
 
     [Fact]
@@ -81,7 +84,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         for (var index = 1; index <= 3; index++)
         {
             _runner.ScheduleJobs(CreateSaveSnapshotEffects(index));
-            Assert.False((await _inputRecorder.ExpectNextAsync<SnapshotSavedInput>()).Succeeded);
+            Assert.False((await _inputRecorder.ExpectNextInputAsync<SnapshotSavedInput>()).Succeeded);
         }
 
         Assert.Empty(_compactedLogIndexes);
@@ -90,9 +93,9 @@ public sealed class SnapshotJobRunnerTests : IDisposable
 
         _disk.CapacityBytes = long.MaxValue;
         _runner.ScheduleJobs(CreateSaveSnapshotEffects(4));
-        Assert.True((await _inputRecorder.ExpectNextAsync<SnapshotSavedInput>()).Succeeded);
+        Assert.True((await _inputRecorder.ExpectNextInputAsync<SnapshotSavedInput>()).Succeeded);
         await _runner.WhenIdle;
-        Assert.Equal((1, 3), (_metrics.SnapshotCount, _metrics.SnapshotDiskFullCount));
+        Assert.Equal((1, 3), (_metrics.SavedSnapshotCount, _metrics.SnapshotDiskFullCount));
         Assert.Equal(2, _logger.GetMessages(LogLevel.Information).Count);
     }
 
@@ -100,10 +103,10 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     public async Task Corrupt_snapshot_is_reported_and_rewritten_at_the_same_index()
     {
         var snapshot = CreateSaveSnapshotEffects(5).SnapshotToSave!;
-        _storage.SaveSnapshot(snapshot, _stopSource.Token);
+        _storage.SaveSnapshot(snapshot, _shutdownTokenSource.Token);
         _disk.FlipBits(_disk.ListFiles().Single(name => name.StartsWith("snapshot-", StringComparison.Ordinal)), 70, 1);
         _runner.ScheduleJobs(new MemberEffects { ShouldScrub = true });
-        var corruption = await _inputRecorder.ExpectNextAsync<CorruptionInput>();
+        var corruption = await _inputRecorder.ExpectNextInputAsync<DiskCorruptionFoundInput>();
         await _runner.WhenIdle;
         Assert.StartsWith(
             corruption.Summary,
@@ -112,26 +115,26 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         );
         Assert.Equal(1, _metrics.CorruptionRepairCount);
 
-        _storage.SaveSnapshot(snapshot, _stopSource.Token); // There is one already.
-        Assert.Throws<CorruptSnapshotException>(_storage.Scrub);
-        _storage.SaveSnapshot(snapshot with { IsRepair = true }, _stopSource.Token);
-        _storage.Scrub();
-        Assert.Empty(_failures);
+        _storage.SaveSnapshot(snapshot, _shutdownTokenSource.Token); // There is one already.
+        Assert.Throws<CorruptSnapshotException>(_storage.ScrubNextBatch);
+        _storage.SaveSnapshot(snapshot with { IsRepair = true }, _shutdownTokenSource.Token);
+        _storage.ScrubNextBatch();
+        Assert.Empty(_reportedExceptions);
     }
 
     [Fact]
     public void Local_snapshot_aborts_an_incoming_one_only_if_it_covers_it()
     {
         var parts = TestStorage.CreateSnapshotParts(5);
-        Assert.True(_storage.TryWriteSnapshotPart(parts[0], out _, _stopSource.Token));
-        _storage.SaveSnapshot(CreateSaveSnapshotEffects(4).SnapshotToSave!, _stopSource.Token);
-        Assert.True(_storage.TryWriteSnapshotPart(parts[1], out var state, _stopSource.Token));
+        Assert.True(_storage.TryWriteIncomingSnapshotPart(parts[0], out _, _shutdownTokenSource.Token));
+        _storage.SaveSnapshot(CreateSaveSnapshotEffects(4).SnapshotToSave!, _shutdownTokenSource.Token);
+        Assert.True(_storage.TryWriteIncomingSnapshotPart(parts[1], out var state, _shutdownTokenSource.Token));
         Assert.NotNull(state);
 
         parts = TestStorage.CreateSnapshotParts(7);
-        Assert.True(_storage.TryWriteSnapshotPart(parts[0], out _, _stopSource.Token));
-        _storage.SaveSnapshot(CreateSaveSnapshotEffects(7).SnapshotToSave!, _stopSource.Token);
-        Assert.False(_storage.TryWriteSnapshotPart(parts[1], out state, _stopSource.Token));
+        Assert.True(_storage.TryWriteIncomingSnapshotPart(parts[0], out _, _shutdownTokenSource.Token));
+        _storage.SaveSnapshot(CreateSaveSnapshotEffects(7).SnapshotToSave!, _shutdownTokenSource.Token);
+        Assert.False(_storage.TryWriteIncomingSnapshotPart(parts[1], out state, _shutdownTokenSource.Token));
         Assert.Null(state);
         Assert.Single(_disk.ListFiles(), name => name.StartsWith("snapshot-", StringComparison.Ordinal)); // Nothing half written stays.
     }
@@ -141,37 +144,41 @@ public sealed class SnapshotJobRunnerTests : IDisposable
     {
         var parts = TestStorage.CreateSnapshotParts(5);
         var fileCountBefore = _disk.ListFiles().Count;
-        _storage.TryWriteSnapshotPart(parts[0], out _, _stopSource.Token);
+        _storage.TryWriteIncomingSnapshotPart(parts[0], out _, _shutdownTokenSource.Token);
         _disk.CapacityBytes = 0;
         var effects = new MemberEffects();
         effects.SnapshotPartsToWrite.Add(parts[1]);
         _runner.ScheduleJobs(effects);
-        await _inputRecorder.ExpectNextAsync<SnapshotInstallFailedInput>();
+        await _inputRecorder.ExpectNextInputAsync<SnapshotInstallFailedInput>();
         Assert.Equal(fileCountBefore, _disk.ListFiles().Count);
-        Assert.False(_storage.TryWriteSnapshotPart(parts[1], out _, _stopSource.Token)); // It begins anew.
+        Assert.False(_storage.TryWriteIncomingSnapshotPart(parts[1], out _, _shutdownTokenSource.Token)); // It begins anew.
     }
 
     [Fact]
     public async Task Stopping_cancels_snapshot_writes_without_a_failure()
     {
-        await _stopSource.CancelAsync();
+        await _shutdownTokenSource.CancelAsync();
         _runner.ScheduleJobs(CreateSaveSnapshotEffects(1));
         await _runner.WhenIdle;
         Assert.Throws<OperationCanceledException>(() =>
-            _storage.SaveSnapshot(CreateSaveSnapshotEffects(1).SnapshotToSave!, _stopSource.Token)
+            _storage.SaveSnapshot(CreateSaveSnapshotEffects(1).SnapshotToSave!, _shutdownTokenSource.Token)
         );
         Assert.Throws<OperationCanceledException>(() =>
-            _storage.TryWriteSnapshotPart(TestStorage.CreateSnapshotParts(1)[0], out _, _stopSource.Token)
+            _storage.TryWriteIncomingSnapshotPart(
+                TestStorage.CreateSnapshotParts(1)[0],
+                out _,
+                _shutdownTokenSource.Token
+            )
         );
-        Assert.Throws<MemberInvariantException>(_storage.OpenSnapshot); // There is none.
+        Assert.Throws<MemberInvariantException>(_storage.OpenLatestSnapshot); // There is none.
         Assert.Empty(_inputRecorder.Drain());
-        Assert.Empty(_failures);
+        Assert.Empty(_reportedExceptions);
     }
 
     public void Dispose()
     {
         _storage.Dispose();
-        _stopSource.Dispose();
+        _shutdownTokenSource.Dispose();
     }
 
     private static MemberEffects CreateSaveSnapshotEffects(long index) =>

@@ -9,52 +9,52 @@ public sealed class StorageThreadTests
 {
     private readonly MemoryDisk _disk = new();
     private readonly MemberInputRecorder _inputRecorder = new();
-    private readonly List<Exception> _failures = [];
+    private readonly List<Exception> _reportedExceptions = [];
 
     [Fact]
     public async Task Record_blocked_by_a_full_disk_is_written_when_space_is_freed()
     {
         var observableDisk = new ObservableDisk(_disk);
-        using var storage = TestStorage.Open(observableDisk);
+        using var storage = TestStorage.OpenMemberStorage(observableDisk);
         _disk.CapacityBytes = 0;
         var last = 1L;
         for (; storage.TryWriteRecord(TestStorage.CreateLogRecord(last)); last++)
         {
-            storage.Flush();
+            storage.FlushLog();
         }
 
-        using (var thread = StartThread(storage))
+        using (var thread = StartStorageThread(storage))
         {
             thread.EnqueueRecord(TestStorage.CreateLogRecord(last));
             await WaitForFreeSpaceCheckAsync(observableDisk);
             await WaitForFreeSpaceCheckAsync(observableDisk); // The first look may have been for later; this one is for the record,
             await WaitForFreeSpaceCheckAsync(observableDisk); // and before this one it was told what came of that.
-            Assert.Equal([new FreeSpaceInput(HasFreeSpace: false)], _inputRecorder.Drain());
+            Assert.Equal([new FreeSpaceChangedInput(HasFreeSpace: false)], _inputRecorder.Drain());
             _disk.CapacityBytes = long.MaxValue;
-            Assert.Equal(last, (await _inputRecorder.ExpectNextAsync<PersistedInput>()).PersistId);
+            Assert.Equal(last, (await _inputRecorder.ExpectNextInputAsync<LogRecordPersistedInput>()).PersistId);
         }
 
-        Assert.Empty(_failures);
+        Assert.Empty(_reportedExceptions);
     }
 
     [Fact]
     public void Disposal_writes_pending_records_and_a_tail_marker()
     {
-        using var storage = TestStorage.Open(_disk);
-        using (var thread = StartThread(storage))
+        using var storage = TestStorage.OpenMemberStorage(_disk);
+        using (var thread = StartStorageThread(storage))
         {
             thread.EnqueueRecord(TestStorage.CreateLogRecord(1));
         }
 
         var records = LogInspector.Read(_disk).OfType<ScannedRecord>().ToList();
         Assert.Equal([false, false, true], records.Select(record => record.Payload.IsEmpty));
-        Assert.Empty(_failures);
+        Assert.Empty(_reportedExceptions);
     }
 
     [Fact]
     public async Task Failed_flush_is_reported_and_nothing_is_acknowledged()
     {
-        using var storage = TestStorage.Open(_disk);
+        using var storage = TestStorage.OpenMemberStorage(_disk);
         var failed = new TaskCompletionSource<Exception>(TaskCreationOptions.RunContinuationsAsynchronously);
         using (
             var thread = new StorageThread(
@@ -66,25 +66,28 @@ public sealed class StorageThreadTests
             )
         )
         {
-            _disk.InjectPermanentFailure(0);
+            _disk.InjectFailureUntilRestart(0);
             thread.EnqueueRecord(TestStorage.CreateLogRecord(1));
             Assert.IsType<WalFailedException>(
-                await failed.Task.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken)
+                await failed.Task.WaitAsync(
+                    MemberInputRecorder.DefaultWaitTimeout,
+                    TestContext.Current.CancellationToken
+                )
             );
         }
 
         Assert.Empty(_inputRecorder.Drain());
     }
 
-    private StorageThread StartThread(MemberStorage storage) =>
-        new(storage, new MemberMetrics(), "test", _inputRecorder.Record, _failures.Add);
+    private StorageThread StartStorageThread(MemberStorage storage) =>
+        new(storage, new MemberMetrics(), "test", _inputRecorder.Record, _reportedExceptions.Add);
 
     private static async Task WaitForFreeSpaceCheckAsync(ObservableDisk disk)
     {
         var freeSpaceChecked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         disk.OnFreeSpaceCheck = () => freeSpaceChecked.TrySetResult();
         await freeSpaceChecked.Task.WaitAsync(
-            MemberInputRecorder.DefaultTimeout,
+            MemberInputRecorder.DefaultWaitTimeout,
             TestContext.Current.CancellationToken
         );
     }

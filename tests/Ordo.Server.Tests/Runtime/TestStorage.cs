@@ -9,22 +9,22 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>Logs with small segments on disks in memory, records for them, and snapshots.</summary>
 internal static class TestStorage
 {
-    public const int SegmentBytes = 4096;
+    public const int LogSegmentSizeInBytes = 4096;
 
-    private const int CommandBytes = 700;
+    private const int CommandSizeInBytes = 700;
 
-    private static readonly StorageIdentity Identity = new(
+    private static readonly StorageIdentity SampleStorageIdentity = new(
         new Guid("11111111-2222-3333-4444-555555555555"),
         new MemberId(1)
     );
 
-    public static MemberStorage Open(IDisk disk) =>
+    public static MemberStorage OpenMemberStorage(IDisk disk) =>
         MemberStorage.Open(
             disk,
-            Identity,
+            SampleStorageIdentity,
             new WalOptions
             {
-                SegmentBytes = SegmentBytes,
+                SegmentBytes = LogSegmentSizeInBytes,
                 MaxPayloadBytes = 1024,
                 DiskFullReserveBytes = 256,
             },
@@ -40,7 +40,10 @@ internal static class TestStorage
                 MemberId.None,
                 new LogIndex(index - 1),
                 new Term(index > 1 ? 1 : 0),
-                new[] { new RaftEntry(new LogIndex(index), new Term(1), EntryKind.Command, new byte[CommandBytes]) },
+                new[]
+                {
+                    new RaftEntry(new LogIndex(index), new Term(1), EntryKind.Command, new byte[CommandSizeInBytes]),
+                },
                 default
             ),
             Incarnation: 1,
@@ -51,7 +54,7 @@ internal static class TestStorage
     public static SnapshotPart[] CreateSnapshotParts(long index)
     {
         var snapshotBytes = new List<byte>();
-        new OrdoState().CreateSnapshot().Write(chunk => snapshotBytes.AddRange(chunk));
+        new OrdoState().CreateSnapshot().VerifyAndWriteInChunks(chunk => snapshotBytes.AddRange(chunk));
         var bytes = snapshotBytes.ToArray();
         return
         [
@@ -74,13 +77,13 @@ internal static class TestStorage
     }
 
     /// <summary>Writes and flushes records until the log has so many segments; gives the last index.</summary>
-    public static long FillSegments(MemberStorage storage, int segments)
+    public static long AppendUntilSegmentCount(MemberStorage storage, int segments)
     {
         var index = 0L;
         while (storage.LogSegmentCount < segments)
         {
             Assert.True(storage.TryWriteRecord(CreateLogRecord(++index)));
-            storage.Flush();
+            storage.FlushLog();
         }
 
         return index;

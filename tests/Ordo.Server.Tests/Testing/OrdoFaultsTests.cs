@@ -7,7 +7,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     private ISequence OrdersSequence => _member.Client.GetSequence("orders");
 
@@ -20,31 +20,31 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     {
         _member.Faults.FailAsUnavailable(2);
         Assert.Equal(2, _member.Faults.PendingCount);
-        await Assert.ThrowsAsync<OrdoUnavailableException>(NextAsync);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(NextOrderIdAsync);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            OrdersSequence.CreateAsync(start: 7, cancellationToken: Cancellation)
+            OrdersSequence.CreateAsync(start: 7, cancellationToken: TestCancellationToken)
         );
-        Assert.Equal(1, await NextAsync());
+        Assert.Equal(1, await NextOrderIdAsync());
     }
 
     [Fact]
     public async Task Dropped_request_has_unknown_outcome_and_no_effect()
     {
         _member.Faults.DropRequests();
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync("k"));
-        Assert.Null(await OrdersSequence.GetByIdempotencyKeyAsync("k", cancellationToken: Cancellation));
-        Assert.Equal(1, await NextAsync("k"));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync("k"));
+        Assert.Null(await OrdersSequence.GetByIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken));
+        Assert.Equal(1, await NextOrderIdAsync("k"));
     }
 
     [Fact]
     public async Task Dropped_response_takes_effect_and_a_retry_returns_the_same_ID()
     {
         _member.Faults.DropResponses(2);
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync("k"));
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextAsync());
-        var replayed = await OrdersSequence.NextAsync(1, "k", Cancellation);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync("k"));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync());
+        var replayed = await OrdersSequence.NextAsync(1, "k", TestCancellationToken);
         Assert.Equal((1, true), (replayed.First, replayed.IsReplayed));
-        Assert.Equal(3, await NextAsync());
+        Assert.Equal(3, await NextOrderIdAsync());
     }
 
     [Fact]
@@ -52,12 +52,12 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     {
         _member.Faults.DropResponses();
         _member.Faults.FailAsUnavailable();
-        Assert.Null(await OrdersSequence.GetAsync(cancellationToken: Cancellation));
+        Assert.Null(await OrdersSequence.GetAsync(cancellationToken: TestCancellationToken));
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            OrdersSequence.CreateAsync(start: 5, cancellationToken: Cancellation)
+            OrdersSequence.CreateAsync(start: 5, cancellationToken: TestCancellationToken)
         );
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.RemoveAsync(Cancellation));
-        Assert.Equal(5, await NextAsync());
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.RemoveAsync(TestCancellationToken));
+        Assert.Equal(5, await NextOrderIdAsync());
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     {
         _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(async () =>
-            await OrdersSequence.NextAsync(0, Cancellation)
+            await OrdersSequence.NextAsync(0, TestCancellationToken)
         );
         Assert.Equal(1, _member.Faults.PendingCount);
         Assert.Throws<ArgumentOutOfRangeException>(() => _member.Faults.FailAsUnavailable(0));
@@ -75,9 +75,9 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     public async Task Paused_call_waits_for_Resume_without_blocking_others()
     {
         var paused = _member.Faults.PauseNextCall();
-        var id = NextAsync();
-        await paused.WhenPaused.WaitAsync(Cancellation);
-        Assert.Equal(1, await NextAsync());
+        var id = NextOrderIdAsync();
+        await paused.WhenPaused.WaitAsync(TestCancellationToken);
+        Assert.Equal(1, await NextOrderIdAsync());
         Assert.False(id.IsCompleted);
         paused.Resume();
         Assert.Equal(2, await id);
@@ -89,7 +89,7 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         var paused = _member.Faults.PauseNextCall();
         using var cancellation = new CancellationTokenSource();
         var id = OrdersSequence.NextAsync(cancellation.Token).AsTask();
-        await paused.WhenPaused.WaitAsync(Cancellation);
+        await paused.WhenPaused.WaitAsync(TestCancellationToken);
         await cancellation.CancelAsync();
         var canceled = await Assert.ThrowsAsync<OrdoCanceledException>(() => id);
         Assert.False(canceled.Outcome.IsCompleted);
@@ -100,18 +100,18 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     [Fact]
     public async Task Leader_loss_makes_calls_unavailable_until_Reset()
     {
-        Assert.Equal(1, await NextAsync());
+        Assert.Equal(1, await NextOrderIdAsync());
         _member.Faults.LoseLeader();
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextAsync());
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextOrderIdAsync());
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            OrdersSequence.GetAsync(cancellationToken: Cancellation)
+            OrdersSequence.GetAsync(cancellationToken: TestCancellationToken)
         );
-        Assert.Equal(1, (await OrdersSequence.GetAsync(ReadLevel.Local, Cancellation))!.LastId);
-        var cluster = await _member.Client.DescribeClusterAsync(Cancellation);
+        Assert.Equal(1, (await OrdersSequence.GetAsync(ReadLevel.Local, TestCancellationToken))!.LastId);
+        var cluster = await _member.Client.DescribeClusterAsync(TestCancellationToken);
         Assert.Equal((null, "candidate"), (cluster.LeaderId, cluster.Members[0].Role));
         _member.Faults.Reset();
-        Assert.Equal(2, await NextAsync());
-        Assert.Equal(1, (await _member.Client.DescribeClusterAsync(Cancellation)).LeaderId);
+        Assert.Equal(2, await NextOrderIdAsync());
+        Assert.Equal(1, (await _member.Client.DescribeClusterAsync(TestCancellationToken)).LeaderId);
     }
 
     [Fact]
@@ -119,16 +119,16 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
     {
         var paused = _member.Faults.PauseNextCall();
         _member.Faults.FailAsUnavailable(3);
-        var id = NextAsync();
-        await paused.WhenPaused.WaitAsync(Cancellation);
+        var id = NextOrderIdAsync();
+        await paused.WhenPaused.WaitAsync(TestCancellationToken);
         _member.Faults.Reset();
         Assert.Equal(1, await id);
         Assert.Equal(0, _member.Faults.PendingCount);
-        Assert.Equal(2, await NextAsync());
+        Assert.Equal(2, await NextOrderIdAsync());
     }
 
-    private Task<long> NextAsync() => NextAsync(null);
+    private Task<long> NextOrderIdAsync() => NextOrderIdAsync(null);
 
-    private Task<long> NextAsync(string? idempotencyKey) =>
-        OrdersSequence.NextAsync(idempotencyKey, Cancellation).AsTask();
+    private Task<long> NextOrderIdAsync(string? idempotencyKey) =>
+        OrdersSequence.NextAsync(idempotencyKey, TestCancellationToken).AsTask();
 }

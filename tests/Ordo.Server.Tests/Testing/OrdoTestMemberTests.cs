@@ -8,7 +8,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     private ISequence OrdersSequence => _member.Client.GetSequence("orders");
 
@@ -20,17 +20,19 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     public async Task Each_instance_issues_its_own_consecutive_IDs()
     {
         await using var other = await OrdoTestMember.StartAsync();
-        Assert.Equal(1, await OrdersSequence.NextAsync(Cancellation));
-        Assert.Equal(new IdRange(2, 4), await OrdersSequence.NextAsync(3, Cancellation));
-        Assert.Equal(1, await other.Client.GetSequence("orders").NextAsync(Cancellation));
-        Assert.Equal(4, (await OrdersSequence.GetAsync(cancellationToken: Cancellation))!.LastId);
+        Assert.Equal(1, await OrdersSequence.NextAsync(TestCancellationToken));
+        Assert.Equal(new IdRange(2, 4), await OrdersSequence.NextAsync(3, TestCancellationToken));
+        Assert.Equal(1, await other.Client.GetSequence("orders").NextAsync(TestCancellationToken));
+        Assert.Equal(4, (await OrdersSequence.GetAsync(cancellationToken: TestCancellationToken))!.LastId);
     }
 
     [Fact]
     public async Task Concurrent_callers_get_unique_IDs()
     {
         var ids = await Task.WhenAll(
-            Enumerable.Range(0, 500).Select(_ => Task.Run(() => OrdersSequence.NextAsync(Cancellation).AsTask()))
+            Enumerable
+                .Range(0, 500)
+                .Select(_ => Task.Run(() => OrdersSequence.NextAsync(TestCancellationToken).AsTask()))
         );
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
     }
@@ -42,7 +44,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
         for (var start = 0; start < 100; start++)
         {
             await using var fresh = await OrdoTestMember.StartAsync();
-            Assert.Equal(1, await fresh.Client.GetSequence("orders").NextAsync(Cancellation));
+            Assert.Equal(1, await fresh.Client.GetSequence("orders").NextAsync(TestCancellationToken));
         }
 
         Assert.Equal(before, Directory.GetFileSystemEntries(AppContext.BaseDirectory).Length);
@@ -51,13 +53,13 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     [Fact]
     public async Task Idempotency_keys_expire_only_when_time_is_advanced()
     {
-        await OrdersSequence.CreateAsync(keyRetention: TimeSpan.FromHours(1), cancellationToken: Cancellation);
-        var issued = await OrdersSequence.NextAsync(1, "k", Cancellation);
+        await OrdersSequence.CreateAsync(keyRetention: TimeSpan.FromHours(1), cancellationToken: TestCancellationToken);
+        var issued = await OrdersSequence.NextAsync(1, "k", TestCancellationToken);
         Assert.Equal(OrdoTestOptions.DefaultStartTime + TimeSpan.FromHours(1), issued.KeyExpiresAt);
         _member.AdvanceTime(TimeSpan.FromHours(1) - TimeSpan.FromMilliseconds(1));
-        Assert.Equal(issued with { IsReplayed = true }, await OrdersSequence.NextAsync(1, "k", Cancellation));
+        Assert.Equal(issued with { IsReplayed = true }, await OrdersSequence.NextAsync(1, "k", TestCancellationToken));
         _member.AdvanceTime(TimeSpan.FromMilliseconds(1));
-        Assert.Equal(2, await OrdersSequence.NextAsync("k", Cancellation));
+        Assert.Equal(2, await OrdersSequence.NextAsync("k", TestCancellationToken));
     }
 
     [Fact]
@@ -67,7 +69,7 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
         await using var ordo = await OrdoTestMember.StartAsync(new OrdoTestOptions { TimeProvider = clock });
         Assert.Equal(
             clock.GetUtcNow().AddDays(7),
-            (await ordo.Client.GetSequence("a").NextAsync(1, "k", Cancellation)).KeyExpiresAt
+            (await ordo.Client.GetSequence("a").NextAsync(1, "k", TestCancellationToken)).KeyExpiresAt
         );
         Assert.Throws<InvalidOperationException>(() => ordo.AdvanceTime(TimeSpan.Zero));
         Assert.Throws<ArgumentOutOfRangeException>(() => _member.AdvanceTime(TimeSpan.FromTicks(-1)));
@@ -76,10 +78,10 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     [Fact]
     public async Task Acknowledged_IDs_survive_a_restart()
     {
-        Assert.Equal(1, await OrdersSequence.NextAsync("k", Cancellation));
+        Assert.Equal(1, await OrdersSequence.NextAsync("k", TestCancellationToken));
         await _member.RestartAsync();
-        Assert.Equal(1, await OrdersSequence.NextAsync("k", Cancellation));
-        Assert.Equal(2, await OrdersSequence.NextAsync(Cancellation));
+        Assert.Equal(1, await OrdersSequence.NextAsync("k", TestCancellationToken));
+        Assert.Equal(2, await OrdersSequence.NextAsync(TestCancellationToken));
     }
 
     [Fact]

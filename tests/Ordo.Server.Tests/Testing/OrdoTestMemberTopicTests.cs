@@ -8,7 +8,7 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     private ITopic ScoresTopic => _member.Client.GetTopic("scores");
 
@@ -21,27 +21,27 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
     {
         _member.Faults.DropResponses();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
-            await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", Cancellation)
+            await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", TestCancellationToken)
         );
-        Assert.Equal(1, await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", Cancellation));
+        Assert.Equal(1, await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", TestCancellationToken));
         _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
-            await ScoresTopic.PublishAsync("2:0", cancellationToken: Cancellation)
+            await ScoresTopic.PublishAsync("2:0", cancellationToken: TestCancellationToken)
         );
-        Assert.Equal(1, (await ScoresTopic.GetAsync(cancellationToken: Cancellation))!.LastOffset);
+        Assert.Equal(1, (await ScoresTopic.GetAsync(cancellationToken: TestCancellationToken))!.LastOffset);
     }
 
     [Fact]
     public async Task Reader_resumes_after_a_member_restart()
     {
-        await ScoresTopic.PublishAsync("1:0", cancellationToken: Cancellation);
+        await ScoresTopic.PublishAsync("1:0", cancellationToken: TestCancellationToken);
         await using var messages = ScoresTopic
-            .ReadAsync(cancellationToken: Cancellation)
-            .GetAsyncEnumerator(Cancellation);
+            .ReadAsync(cancellationToken: TestCancellationToken)
+            .GetAsyncEnumerator(TestCancellationToken);
         Assert.True(await messages.MoveNextAsync());
         var next = messages.MoveNextAsync().AsTask();
         await _member.RestartAsync();
-        await ScoresTopic.PublishAsync("1:1", cancellationToken: Cancellation);
+        await ScoresTopic.PublishAsync("1:1", cancellationToken: TestCancellationToken);
         Assert.True(await next);
         Assert.Equal((2, "1:1"), (messages.Current.Offset, messages.Current.Text));
     }
@@ -49,40 +49,40 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
     [Fact]
     public async Task Replica_returns_the_result_despite_a_dropped_response()
     {
-        await using var scoreboard = await ScoresTopic.JoinAsync<Scoreboard>(cancellationToken: Cancellation);
-        Assert.Equal(1, await scoreboard.SubmitAsync(new GoalScored("home"), Cancellation));
+        await using var scoreboard = await ScoresTopic.JoinAsync<Scoreboard>(cancellationToken: TestCancellationToken);
+        Assert.Equal(1, await scoreboard.SubmitAsync(new GoalScored("home"), TestCancellationToken));
         _member.Faults.DropResponses();
-        Assert.Equal(2, await scoreboard.SubmitAsync(new GoalScored("home"), Cancellation));
+        Assert.Equal(2, await scoreboard.SubmitAsync(new GoalScored("home"), TestCancellationToken));
         _member.Faults.DropRequests();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            scoreboard.SubmitAsync(new GoalScored("home"), Cancellation)
+            scoreboard.SubmitAsync(new GoalScored("home"), TestCancellationToken)
         );
         _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
-            scoreboard.SubmitAsync(new GoalScored("home"), Cancellation)
+            scoreboard.SubmitAsync(new GoalScored("home"), TestCancellationToken)
         );
 
         await _member.RestartAsync();
-        Assert.Equal(3, await scoreboard.SubmitAsync(new GoalScored("home"), Cancellation));
+        Assert.Equal(3, await scoreboard.SubmitAsync(new GoalScored("home"), TestCancellationToken));
     }
 
     [Fact]
     public async Task A_retry_with_the_same_key_gets_the_result_whose_response_was_lost()
     {
-        await using var tally = await ScoresTopic.JoinAsync<Tally>(cancellationToken: Cancellation);
+        await using var tally = await ScoresTopic.JoinAsync<Tally>(cancellationToken: TestCancellationToken);
         _member.Faults.DropResponses();
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(2, "k", Cancellation));
-        Assert.Equal(5, await tally.SubmitAsync(3, Cancellation));
-        Assert.Equal(2, await tally.SubmitAsync(2, "k", Cancellation));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(2, "k", TestCancellationToken));
+        Assert.Equal(5, await tally.SubmitAsync(3, TestCancellationToken));
+        Assert.Equal(2, await tally.SubmitAsync(2, "k", TestCancellationToken));
     }
 
     [Fact]
     public async Task A_replica_checkpoints_after_its_first_command()
     {
-        await using var tally = await ScoresTopic.JoinAsync<Tally>(cancellationToken: Cancellation);
-        await tally.SubmitAsync(1, Cancellation);
+        await using var tally = await ScoresTopic.JoinAsync<Tally>(cancellationToken: TestCancellationToken);
+        await tally.SubmitAsync(1, TestCancellationToken);
         await Eventually.TrueAsync("there is a checkpoint", async () =>
-            await ScoresTopic.GetCheckpointAsync(Cancellation) is not null
+            await ScoresTopic.GetCheckpointAsync(TestCancellationToken) is not null
         );
     }
 
@@ -91,9 +91,11 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
     {
         await using var tally = await ScoresTopic.JoinAsync(
             new Tally.LossySerializer(),
-            cancellationToken: Cancellation
+            cancellationToken: TestCancellationToken
         );
-        var failure = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(1, Cancellation));
+        var failure = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
+            tally.SubmitAsync(1, TestCancellationToken)
+        );
         Assert.Contains("Tally._sum", failure.Message, StringComparison.Ordinal);
     }
 

@@ -6,7 +6,7 @@ namespace Ordo.Server.Tests.Topics;
 /// <summary>One member inside a program, and its two clients: that of the program itself, and one over gRPC.</summary>
 public sealed class EmbeddedAndRemoteClientFixture : IAsyncLifetime
 {
-    private readonly EmbeddedHostHarness _hostHarness = new();
+    private readonly EmbeddedHostHarness _embeddedHostHarness = new();
 
     internal IOrdoClient EmbeddedClient { get; private set; } = null!;
 
@@ -16,9 +16,9 @@ public sealed class EmbeddedAndRemoteClientFixture : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        var port = FreePorts.AllocateTcp();
-        EmbeddedClient = EmbeddedHostHarness.GetClient(
-            await _hostHarness.StartAsync(configure: options => options.ApiPort = port)
+        var port = TestPortAllocator.AllocateTcp();
+        EmbeddedClient = EmbeddedHostHarness.GetOrdoClient(
+            await _embeddedHostHarness.StartHostAsync(configure: options => options.ApiPort = port)
         );
         RemoteClient = new OrdoClient(new OrdoClientOptions { Endpoints = { $"127.0.0.1:{port}" } });
     }
@@ -26,6 +26,6 @@ public sealed class EmbeddedAndRemoteClientFixture : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         await RemoteClient.DisposeAsync();
-        await _hostHarness.DisposeAsync();
+        await _embeddedHostHarness.DisposeAsync();
     }
 }

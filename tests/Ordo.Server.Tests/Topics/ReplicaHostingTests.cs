@@ -10,27 +10,30 @@ namespace Ordo.Server.Tests.Topics;
 /// <summary>How a replica affects the start and the health of its application.</summary>
 public sealed class ReplicaHostingTests
 {
-    private static readonly ReplicaOptions WaitForJoinOptions = new() { StartTimeout = Timeout.InfiniteTimeSpan };
+    private static readonly ReplicaOptions InfiniteStartTimeoutOptions = new()
+    {
+        StartTimeout = Timeout.InfiniteTimeSpan,
+    };
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task A_stuck_replica_fails_every_health_check_until_the_command_is_skipped()
     {
         await using var programs = new EmbeddedHostHarness();
-        var host = await programs.StartAsync(configureServices: services =>
-            services.AddReplica<Tally>("tally", WaitForJoinOptions).AddHealthChecks().AddOrdo().AddOrdoMember()
+        var host = await programs.StartHostAsync(configureServices: services =>
+            services.AddReplica<Tally>("tally", InfiniteStartTimeoutOptions).AddHealthChecks().AddOrdo().AddOrdoMember()
         );
         var tally = host.Services.GetRequiredService<IReplica<Tally>>();
         await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
 
-        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(-1, Cancellation));
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => tally.SubmitAsync(-1, TestCancellationToken));
         var report = await CheckHealthAsync(host);
         Assert.Equal(["ordo", "ordo-member", "ordo-replica-tally"], report.Entries.Keys.Order(StringComparer.Ordinal));
         Assert.All(report.Entries.Values, entry => Assert.Equal(HealthStatus.Unhealthy, entry.Status));
         Assert.Contains("offset 1", report.Entries["ordo-replica-tally"].Description, StringComparison.Ordinal);
 
-        await tally.Topic.SkipAsync(1, Cancellation);
+        await tally.Topic.SkipAsync(1, TestCancellationToken);
         await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
     }
 
@@ -38,12 +41,12 @@ public sealed class ReplicaHostingTests
     public async Task A_replica_that_cannot_checkpoint_degrades_the_health_check_of_its_client()
     {
         await using var programs = new EmbeddedHostHarness();
-        var host = await programs.StartAsync(configureServices: services => services.AddHealthChecks().AddOrdo());
-        var topic = EmbeddedHostHarness.GetClient(host).GetTopic("tally");
+        var host = await programs.StartHostAsync(configureServices: services => services.AddHealthChecks().AddOrdo());
+        var topic = EmbeddedHostHarness.GetOrdoClient(host).GetTopic("tally");
         var options = new ReplicaOptions { CheckpointInterval = 1 };
-        await using (var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, Cancellation))
+        await using (var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, TestCancellationToken))
         {
-            await tally.SubmitAsync(1, Cancellation);
+            await tally.SubmitAsync(1, TestCancellationToken);
             await WaitForHealthStatusAsync(host, HealthStatus.Degraded);
             Assert.Contains(
                 "Tally._sum",
@@ -61,21 +64,23 @@ public sealed class ReplicaHostingTests
         await using var cluster = new TestCluster(1);
         var builder = Host.CreateEmptyApplicationBuilder(settings: null);
         builder
-            .Services.AddOrdoClient(options => options.Endpoints.Add($"127.0.0.1:{cluster.Members[0].ApiPort}"))
+            .Services.AddOrdoClient(options =>
+                options.Endpoints.Add($"127.0.0.1:{cluster.MemberConfigEntries[0].ApiPort}")
+            )
             .AddReplica<Tally>("tally", new ReplicaOptions { StartTimeout = TimeSpan.FromMilliseconds(10) })
             .AddHealthChecks();
         using var host = builder.Build();
-        await host.StartAsync(Cancellation).WaitAsync(Eventually.DefaultTimeout, Cancellation);
+        await host.StartAsync(TestCancellationToken).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
 
         var tally = host.Services.GetRequiredService<IReplica<Tally>>();
         Assert.Equal(HealthStatus.Unhealthy, (await CheckHealthAsync(host)).Status);
         Assert.Throws<OrdoUnavailableException>(() => tally.Read(state => state.Sum));
-        await Assert.ThrowsAsync<OrdoUnavailableException>(() => tally.SubmitAsync(1, Cancellation));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => tally.SubmitAsync(1, TestCancellationToken));
 
         await cluster.StartMemberAsync(1);
         await WaitForHealthStatusAsync(host, HealthStatus.Healthy);
-        Assert.Equal(2, await tally.SubmitAsync(2, Cancellation));
-        await host.StopAsync(Cancellation);
+        Assert.Equal(2, await tally.SubmitAsync(2, TestCancellationToken));
+        await host.StopAsync(TestCancellationToken);
     }
 
     [Fact]
@@ -83,13 +88,13 @@ public sealed class ReplicaHostingTests
     {
         await using var programs = new EmbeddedHostHarness();
         var failure = await Assert.ThrowsAsync<ArgumentException>(() =>
-            programs.StartAsync(configureServices: services => services.AddReplica<StateWithCallback>("callback"))
+            programs.StartHostAsync(configureServices: services => services.AddReplica<StateWithCallback>("callback"))
         );
         Assert.Contains("StateWithCallback.OnChange", failure.Message, StringComparison.Ordinal);
     }
 
     private static Task<HealthReport> CheckHealthAsync(IHost host) =>
-        host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(Cancellation);
+        host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(TestCancellationToken);
 
     private static Task WaitForHealthStatusAsync(IHost host, HealthStatus status) =>
         Eventually.TrueAsync($"the application is {status}", async () =>

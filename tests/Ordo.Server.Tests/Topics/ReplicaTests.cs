@@ -5,7 +5,7 @@ namespace Ordo.Server.Tests.Topics;
 /// <summary>A state of a user's is the same in every process, whatever becomes of messages and processes.</summary>
 public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClassFixture<EmbeddedAndRemoteClientFixture>
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(false)]
@@ -13,21 +13,24 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     public async Task Submit_returns_the_result_of_applying_the_command_locally(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"counts-{remote}");
-        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: Cancellation);
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         await using var otherReplica = await clients
             .GetClient(!remote)
             .GetTopic(topic.Name)
-            .JoinAsync<CounterState>(cancellationToken: Cancellation);
+            .JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         var totals = await Task.WhenAll(
             Enumerable
                 .Range(0, 50)
                 .Select(index =>
-                    (index % 2 == 0 ? replica : otherReplica).SubmitAsync(new IncrementCommand("a", 1), Cancellation)
+                    (index % 2 == 0 ? replica : otherReplica).SubmitAsync(
+                        new IncrementCommand("a", 1),
+                        TestCancellationToken
+                    )
                 )
         );
         Assert.Equal(Enumerable.Range(1, 50), totals.Order());
-        await replica.SyncAsync(Cancellation);
-        await otherReplica.SyncAsync(Cancellation);
+        await replica.SyncAsync(TestCancellationToken);
+        await otherReplica.SyncAsync(TestCancellationToken);
         Assert.Equal(
             (50, 50),
             (replica.Read(state => state.Counters["a"]), otherReplica.Read(state => state.Counters["a"]))
@@ -39,16 +42,16 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     {
         var topic = clients.EmbeddedClient.GetTopic("late");
         var options = new ReplicaOptions { CheckpointInterval = 10 };
-        await using var first = await topic.JoinAsync<CounterState>(options, Cancellation);
+        await using var first = await topic.JoinAsync<CounterState>(options, TestCancellationToken);
         for (var count = 0; count < 100; count++)
         {
-            await first.SubmitAsync(new IncrementCommand("a", 1), Cancellation);
+            await first.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken);
         }
 
         await Eventually.TrueAsync("the first messages go", async () =>
-            (await topic.GetAsync(cancellationToken: Cancellation))!.FirstOffset > 1
+            (await topic.GetAsync(cancellationToken: TestCancellationToken))!.FirstOffset > 1
         ); // The first messages are gone, and two checkpoints stand for them.
-        await using var lateReplica = await topic.JoinAsync<CounterState>(options, Cancellation);
+        await using var lateReplica = await topic.JoinAsync<CounterState>(options, TestCancellationToken);
         Assert.Equal(100, lateReplica.Read(state => state.Counters["a"]));
         Assert.Equal(100, lateReplica.AppliedOffset);
     }
@@ -57,25 +60,25 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     public async Task A_command_that_cannot_be_applied_stops_every_replica_until_it_is_skipped()
     {
         var topic = clients.RemoteClient.GetTopic("stops");
-        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: Cancellation);
-        Assert.Equal(5, await replica.SubmitAsync(new IncrementCommand("a", 5), Cancellation));
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        Assert.Equal(5, await replica.SubmitAsync(new IncrementCommand("a", 5), TestCancellationToken));
         var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
-            replica.SubmitAsync(new IncrementCommand("a", -1), Cancellation)
+            replica.SubmitAsync(new IncrementCommand("a", -1), TestCancellationToken)
         );
         Assert.Contains("stands still at offset 2: No negative counts.", exception.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            replica.SubmitAsync(new IncrementCommand("a", 1), Cancellation)
+            replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken)
         );
-        await using var otherReplica = await topic.JoinAsync<CounterState>(cancellationToken: Cancellation);
+        await using var otherReplica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         await Eventually.TrueAsync("both are back at 1", () =>
             replica.AppliedOffset == 1 && otherReplica.AppliedOffset == 1
         );
         Assert.Equal(5, otherReplica.Read(state => state.Counters["a"])); // Nothing of the half-done change is left.
 
-        await topic.SkipAsync(2, Cancellation);
+        await topic.SkipAsync(2, TestCancellationToken);
         await Eventually.TrueAsync("both go on", () => replica.AppliedOffset == 2 && otherReplica.AppliedOffset == 2);
-        Assert.Equal(6, await otherReplica.SubmitAsync(new IncrementCommand("a", 1), Cancellation));
-        await replica.SyncAsync(Cancellation);
+        Assert.Equal(6, await otherReplica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
+        await replica.SyncAsync(TestCancellationToken);
         Assert.Equal(6, replica.Read(state => state.Counters["a"]));
     }
 
@@ -83,10 +86,10 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     public async Task Command_with_an_unknown_field_is_reported_as_an_error()
     {
         var topic = clients.EmbeddedClient.GetTopic("versions");
-        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: Cancellation);
-        await topic.PublishAsync("""{"name":"a","by":1,"reason":"new"}""", cancellationToken: Cancellation);
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await topic.PublishAsync("""{"name":"a","by":1,"reason":"new"}""", cancellationToken: TestCancellationToken);
         await Eventually.TrueAsync("it says what it does not know", async () =>
-            (await Record.ExceptionAsync(() => replica.SyncAsync(Cancellation)))?.Message.Contains(
+            (await Record.ExceptionAsync(() => replica.SyncAsync(TestCancellationToken)))?.Message.Contains(
                 "reason",
                 StringComparison.Ordinal
             ) == true
@@ -100,13 +103,13 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     {
         var topic = clients.GetClient(remote).GetTopic($"private-{remote}");
         var options = new ReplicaOptions { CheckpointInterval = 5 };
-        await using var first = await topic.JoinAsync<Tally>(options, Cancellation);
-        await Task.WhenAll(Enumerable.Range(1, 50).Select(number => first.SubmitAsync(number, Cancellation)));
+        await using var first = await topic.JoinAsync<Tally>(options, TestCancellationToken);
+        await Task.WhenAll(Enumerable.Range(1, 50).Select(number => first.SubmitAsync(number, TestCancellationToken)));
         await Eventually.TrueAsync("messages are trimmed", async () =>
-            (await topic.GetAsync(cancellationToken: Cancellation))!.FirstOffset > 1
+            (await topic.GetAsync(cancellationToken: TestCancellationToken))!.FirstOffset > 1
         );
 
-        await using var lateReplica = await topic.JoinAsync<Tally>(options, Cancellation);
+        await using var lateReplica = await topic.JoinAsync<Tally>(options, TestCancellationToken);
         Assert.Equal((50, 1275), lateReplica.Read(state => (state.Values.Count, state.Sum)));
     }
 
@@ -115,13 +118,13 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     {
         var topic = clients.EmbeddedClient.GetTopic("lossy");
         var options = new ReplicaOptions { CheckpointInterval = 2 };
-        await using var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, Cancellation);
+        await using var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, TestCancellationToken);
         for (var number = 1; number <= 20; number++)
         {
-            await tally.SubmitAsync(number, Cancellation);
+            await tally.SubmitAsync(number, TestCancellationToken);
         }
 
-        var topicInfo = await topic.GetAsync(cancellationToken: Cancellation);
+        var topicInfo = await topic.GetAsync(cancellationToken: TestCancellationToken);
         Assert.Equal((1, 0), (topicInfo!.FirstOffset, topicInfo.CheckpointOffset));
     }
 
@@ -132,28 +135,30 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     {
         var topic = clients.GetClient(remote).GetTopic($"keyed-{remote}");
         var options = new ReplicaOptions { CheckpointInterval = 3, MaxStoredResults = 2 };
-        await using var first = await topic.JoinAsync<Tally>(options, Cancellation);
-        var results = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => first.SubmitAsync(7, "a", Cancellation)));
+        await using var first = await topic.JoinAsync<Tally>(options, TestCancellationToken);
+        var results = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => first.SubmitAsync(7, "a", TestCancellationToken))
+        );
         Assert.Equal([7, 7, 7], results);
-        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => first.SubmitAsync(1, Cancellation)));
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => first.SubmitAsync(1, TestCancellationToken)));
         await Eventually.TrueAsync("the command is trimmed", async () =>
-            (await topic.GetAsync(cancellationToken: Cancellation))!.FirstOffset > 1
+            (await topic.GetAsync(cancellationToken: TestCancellationToken))!.FirstOffset > 1
         );
 
         await using var lateReplica = await clients
             .GetClient(!remote)
             .GetTopic(topic.Name)
-            .JoinAsync<Tally>(options, Cancellation);
-        Assert.Equal(7, await lateReplica.SubmitAsync(7, "a", Cancellation));
+            .JoinAsync<Tally>(options, TestCancellationToken);
+        Assert.Equal(7, await lateReplica.SubmitAsync(7, "a", TestCancellationToken));
         var reused = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            lateReplica.SubmitAsync(8, "a", Cancellation)
+            lateReplica.SubmitAsync(8, "a", TestCancellationToken)
         );
         Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, reused.ErrorCode);
 
-        await lateReplica.SubmitAsync(1, "b", Cancellation);
-        await lateReplica.SubmitAsync(1, "c", Cancellation);
+        await lateReplica.SubmitAsync(1, "b", TestCancellationToken);
+        await lateReplica.SubmitAsync(1, "c", TestCancellationToken);
         var expired = await Assert.ThrowsAsync<OrdoResultExpiredException>(() =>
-            lateReplica.SubmitAsync(7, "a", Cancellation)
+            lateReplica.SubmitAsync(7, "a", TestCancellationToken)
         );
         Assert.Equal((1, 29), (expired.Offset, lateReplica.Read(state => state.Sum)));
     }
@@ -164,9 +169,12 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     public async Task First_submission_gets_its_result_despite_concurrent_eviction(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"evicted-{remote}");
-        await using var tally = await topic.JoinAsync<Tally>(new ReplicaOptions { MaxStoredResults = 1 }, Cancellation);
+        await using var tally = await topic.JoinAsync<Tally>(
+            new ReplicaOptions { MaxStoredResults = 1 },
+            TestCancellationToken
+        );
         var keys = Enumerable.Range(1, 50).ToList();
-        var sums = await Task.WhenAll(keys.Select(key => tally.SubmitAsync(1, $"{key}", Cancellation)));
+        var sums = await Task.WhenAll(keys.Select(key => tally.SubmitAsync(1, $"{key}", TestCancellationToken)));
         Assert.Equal(keys, sums.Order());
     }
 
@@ -176,16 +184,16 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     public async Task Replica_resets_when_its_topic_is_removed_and_recreated(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"again-{remote}");
-        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: Cancellation);
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         for (var count = 1; count <= 5; count++)
         {
-            Assert.Equal(count, await replica.SubmitAsync(new IncrementCommand("a", 1), Cancellation));
+            Assert.Equal(count, await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
         }
 
-        Assert.True(await topic.RemoveAsync(Cancellation));
+        Assert.True(await topic.RemoveAsync(TestCancellationToken));
         await Eventually.TrueAsync("it has begun again", () => replica.AppliedOffset == 0);
-        Assert.Equal(1, await replica.SubmitAsync(new IncrementCommand("a", 1), Cancellation));
-        await replica.SyncAsync(Cancellation);
+        Assert.Equal(1, await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
+        await replica.SyncAsync(TestCancellationToken);
         Assert.Equal(1, replica.Read(state => state.Counters["a"]));
     }
 
@@ -194,23 +202,26 @@ public sealed class ReplicaTests(EmbeddedAndRemoteClientFixture clients) : IClas
     {
         var replica = await clients
             .EmbeddedClient.GetTopic("closed")
-            .JoinAsync<CounterState>(cancellationToken: Cancellation);
+            .JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         await replica.DisposeAsync();
         await Assert.ThrowsAsync<ObjectDisposedException>(() =>
-            replica.SubmitAsync(new IncrementCommand("a", 1), Cancellation)
+            replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken)
         );
-        await clients.EmbeddedClient.GetTopic("closed").PublishAsync("x", cancellationToken: Cancellation);
-        await Assert.ThrowsAsync<ObjectDisposedException>(() => replica.SyncAsync(Cancellation));
+        await clients.EmbeddedClient.GetTopic("closed").PublishAsync("x", cancellationToken: TestCancellationToken);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => replica.SyncAsync(TestCancellationToken));
     }
 
     [Fact]
     public async Task Join_is_rejected_for_a_trimmed_topic_without_a_checkpoint()
     {
         var topic = clients.EmbeddedClient.GetTopic("trimmed");
-        await topic.CreateAsync(new TopicRetention(MaxMessages: 1), Cancellation);
-        await topic.PublishAsync([new("1"u8.ToArray()), new("2"u8.ToArray())], cancellationToken: Cancellation);
+        await topic.CreateAsync(new TopicRetention(MaxMessages: 1), TestCancellationToken);
+        await topic.PublishAsync(
+            [new("1"u8.ToArray()), new("2"u8.ToArray())],
+            cancellationToken: TestCancellationToken
+        );
         var exception = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            topic.JoinAsync<CounterState>(cancellationToken: Cancellation)
+            topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken)
         );
         Assert.Contains("RequireCheckpoint", exception.Message, StringComparison.Ordinal);
     }

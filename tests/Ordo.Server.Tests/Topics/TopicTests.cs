@@ -6,7 +6,7 @@ namespace Ordo.Server.Tests.Topics;
 /// <summary>What the client library says of topics holds inside of a program and over gRPC alike.</summary>
 public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassFixture<EmbeddedAndRemoteClientFixture>
 {
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(false)]
@@ -14,24 +14,26 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
     public async Task Reads_existing_messages_in_order_and_then_follows_new_ones(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"order-{remote}");
-        Assert.Equal(1, await topic.PublishAsync("one", cancellationToken: Cancellation));
+        Assert.Equal(1, await topic.PublishAsync("one", cancellationToken: TestCancellationToken));
         Assert.Equal(
             new IdRange(2, 3),
             await topic.PublishAsync(
                 [new(new byte[] { 1 }), new(new byte[] { 2 }, "x/y")],
-                cancellationToken: Cancellation
+                cancellationToken: TestCancellationToken
             )
         );
-        var messages = topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation);
+        var messages = topic
+            .ReadAsync(cancellationToken: TestCancellationToken)
+            .GetAsyncEnumerator(TestCancellationToken);
         await using var enumeratorScope = messages;
-        Assert.Equal(("one", "text/plain", 1L), ToTuple(await ReadNextAsync(messages)));
-        Assert.Equal([1], (await ReadNextAsync(messages)).Data.ToArray());
-        Assert.Equal("x/y", (await ReadNextAsync(messages)).ContentType);
-        var pendingRead = ReadNextAsync(messages);
+        Assert.Equal(("one", "text/plain", 1L), GetTextContentTypeAndOffset(await ReadNextMessageAsync(messages)));
+        Assert.Equal([1], (await ReadNextMessageAsync(messages)).Data.ToArray());
+        Assert.Equal("x/y", (await ReadNextMessageAsync(messages)).ContentType);
+        var pendingRead = ReadNextMessageAsync(messages);
         Assert.False(pendingRead.IsCompleted);
-        Assert.Equal(4, await topic.PublishAsync("four", cancellationToken: Cancellation));
+        Assert.Equal(4, await topic.PublishAsync("four", cancellationToken: TestCancellationToken));
         var fourth = await pendingRead;
-        Assert.Equal(("four", "text/plain", 4L), ToTuple(fourth));
+        Assert.Equal(("four", "text/plain", 4L), GetTextContentTypeAndOffset(fourth));
         Assert.Equal(new TopicCursor(5, fourth.TopicId), fourth.NextCursor);
         Assert.InRange(fourth.Timestamp, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
     }
@@ -42,11 +44,11 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
     public async Task Retry_with_the_same_idempotency_key_returns_the_same_offsets(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"keys-{remote}");
-        var first = await topic.PublishAsync([new("a"u8.ToArray())], "k", Cancellation);
-        var retry = await topic.PublishAsync([new("a"u8.ToArray())], "k", Cancellation);
+        var first = await topic.PublishAsync([new("a"u8.ToArray())], "k", TestCancellationToken);
+        var retry = await topic.PublishAsync([new("a"u8.ToArray())], "k", TestCancellationToken);
         Assert.Equal((1, 1, true), (first.First, retry.First, retry.IsReplayed));
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await topic.PublishAsync([new("b"u8.ToArray())], "k", Cancellation)
+            await topic.PublishAsync([new("b"u8.ToArray())], "k", TestCancellationToken)
         );
         Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, rejected.ErrorCode);
     }
@@ -58,12 +60,12 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
     {
         var client = clients.GetClient(remote);
         var topic = client.GetTopic($"admin-{remote}", mustExist: true);
-        Assert.Null(await topic.GetAsync(cancellationToken: Cancellation));
+        Assert.Null(await topic.GetAsync(cancellationToken: TestCancellationToken));
         Assert.Equal(
             OrdoErrorCode.TopicNotFound,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await topic.PublishAsync("x", cancellationToken: Cancellation)
+                    await topic.PublishAsync("x", cancellationToken: TestCancellationToken)
                 )
             ).ErrorCode
         );
@@ -71,49 +73,58 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
             OrdoErrorCode.TopicNotFound,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await ReadNextAsync(
-                        topic.ReadAsync(cancellationToken: Cancellation).GetAsyncEnumerator(Cancellation)
+                    await ReadNextMessageAsync(
+                        topic
+                            .ReadAsync(cancellationToken: TestCancellationToken)
+                            .GetAsyncEnumerator(TestCancellationToken)
                     )
                 )
             ).ErrorCode
         );
         var retention = new TopicRetention(MaxMessages: 2, MaxAge: TimeSpan.FromDays(1));
-        var created = await topic.CreateAsync(retention, Cancellation);
+        var created = await topic.CreateAsync(retention, TestCancellationToken);
         Assert.Equal(
             (topic.Name, 1, 0, retention),
             (created.Name, created.FirstOffset, created.LastOffset, created.Retention)
         );
-        Assert.Equal(created.Id, (await topic.CreateAsync(retention, Cancellation)).Id);
+        Assert.Equal(created.Id, (await topic.CreateAsync(retention, TestCancellationToken)).Id);
         Assert.Equal(
             OrdoErrorCode.ConfigurationMismatch,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    topic.CreateAsync(cancellationToken: Cancellation)
+                    topic.CreateAsync(cancellationToken: TestCancellationToken)
                 )
             ).ErrorCode
         );
         Assert.Equal(
             new TopicRetention(MaxMessages: 3),
-            (await topic.SetRetentionAsync(new TopicRetention(MaxMessages: 3), Cancellation)).Retention
+            (await topic.SetRetentionAsync(new TopicRetention(MaxMessages: 3), TestCancellationToken)).Retention
         );
 
         for (var i = 0; i < 5; i++)
         {
-            await topic.PublishAsync($"{i}", cancellationToken: Cancellation);
+            await topic.PublishAsync($"{i}", cancellationToken: TestCancellationToken);
         }
 
         var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
-            await ReadNextAsync(topic.ReadAsync(1, Cancellation).GetAsyncEnumerator(Cancellation))
+            await ReadNextMessageAsync(
+                topic.ReadAsync(1, TestCancellationToken).GetAsyncEnumerator(TestCancellationToken)
+            )
         );
         Assert.Equal((0, new TopicCursor(3, created.Id)), (outOfRange.CheckpointOffset, outOfRange.ResumeCursor));
-        Assert.Contains(await client.ListTopicsAsync(cancellationToken: Cancellation).ToListAsync(Cancellation), info =>
-            info.Name == topic.Name && info is { FirstOffset: 3, LastOffset: 5 }
+        Assert.Contains(
+            await client.ListTopicsAsync(cancellationToken: TestCancellationToken).ToListAsync(TestCancellationToken),
+            info => info.Name == topic.Name && info is { FirstOffset: 3, LastOffset: 5 }
         );
-        Assert.True(await topic.RemoveAsync(Cancellation));
-        Assert.False(await topic.RemoveAsync(Cancellation));
-        Assert.NotEqual(created.Id, (await topic.CreateAsync(cancellationToken: Cancellation)).Id);
+        Assert.True(await topic.RemoveAsync(TestCancellationToken));
+        Assert.False(await topic.RemoveAsync(TestCancellationToken));
+        Assert.NotEqual(created.Id, (await topic.CreateAsync(cancellationToken: TestCancellationToken)).Id);
         await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
-            await ReadNextAsync(topic.ReadAsync(outOfRange.ResumeCursor, Cancellation).GetAsyncEnumerator(Cancellation))
+            await ReadNextMessageAsync(
+                topic
+                    .ReadAsync(outOfRange.ResumeCursor, TestCancellationToken)
+                    .GetAsyncEnumerator(TestCancellationToken)
+            )
         );
     }
 
@@ -125,13 +136,13 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
         var topic = clients.GetClient(remote).GetTopic($"readers-{remote}");
         await topic.PublishAsync(
             [.. Enumerable.Range(1, 5).Select(number => new NewMessage(BitConverter.GetBytes(number)))],
-            cancellationToken: Cancellation
+            cancellationToken: TestCancellationToken
         );
-        Assert.Equal("1 2 3", await ConsumeAsync(topic, 3));
-        Assert.Equal("3 4", await ConsumeAsync(topic, 2)); // The last one was not done with: nobody had asked for the next.
-        Assert.Equal(4, (await topic.GetAsync(cancellationToken: Cancellation))!.ConsumerOffsets["billing"]);
-        await topic.SetConsumerOffsetAsync("billing", 2, allowRewind: true, Cancellation);
-        Assert.Equal("2", await ConsumeAsync(topic, 1));
+        Assert.Equal("1 2 3", await ReadAsConsumerAndJoinValuesAsync(topic, 3));
+        Assert.Equal("3 4", await ReadAsConsumerAndJoinValuesAsync(topic, 2)); // The last one was not done with: nobody had asked for the next.
+        Assert.Equal(4, (await topic.GetAsync(cancellationToken: TestCancellationToken))!.ConsumerOffsets["billing"]);
+        await topic.SetConsumerOffsetAsync("billing", 2, allowRewind: true, TestCancellationToken);
+        Assert.Equal("2", await ReadAsConsumerAndJoinValuesAsync(topic, 1));
     }
 
     [Theory]
@@ -140,21 +151,24 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
     public async Task Multipart_checkpoint_round_trips(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"checkpoints-{remote}");
-        Assert.Null(await topic.GetCheckpointAsync(Cancellation));
-        await topic.PublishAsync([new("1"u8.ToArray()), new("2"u8.ToArray())], cancellationToken: Cancellation);
+        Assert.Null(await topic.GetCheckpointAsync(TestCancellationToken));
+        await topic.PublishAsync(
+            [new("1"u8.ToArray()), new("2"u8.ToArray())],
+            cancellationToken: TestCancellationToken
+        );
         var state = new byte[1_300_000];
         new Random(1).NextBytes(state);
-        await topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[] { 7 }, TopicId: 0), Cancellation);
-        var last = await topic.ReadAsync(2, Cancellation).FirstAsync(Cancellation);
-        await topic.SaveCheckpointAsync(last, state, Cancellation);
-        var checkpoint = await topic.GetCheckpointAsync(Cancellation);
+        await topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[] { 7 }, TopicId: 0), TestCancellationToken);
+        var last = await topic.ReadAsync(2, TestCancellationToken).FirstAsync(TestCancellationToken);
+        await topic.SaveCheckpointAsync(last, state, TestCancellationToken);
+        var checkpoint = await topic.GetCheckpointAsync(TestCancellationToken);
         Assert.Equal((2, 3), (checkpoint!.Offset, checkpoint.NextCursor.Offset));
         Assert.True(state.AsSpan().SequenceEqual(checkpoint.State.Span));
         Assert.Equal(
             OrdoErrorCode.CheckpointOutdated,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    topic.SaveCheckpointAsync(checkpoint with { Offset = 1 }, Cancellation)
+                    topic.SaveCheckpointAsync(checkpoint with { Offset = 1 }, TestCancellationToken)
                 )
             ).ErrorCode
         );
@@ -162,7 +176,7 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
             OrdoErrorCode.MessageNotFound,
             (
                 await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    topic.SaveCheckpointAsync(checkpoint with { Offset = 3 }, Cancellation)
+                    topic.SaveCheckpointAsync(checkpoint with { Offset = 3 }, TestCancellationToken)
                 )
             ).ErrorCode
         );
@@ -176,16 +190,19 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
         var topic = clients.GetClient(remote).GetTopic($"large-{remote}");
         var sizes = Enumerable.Range(0, 40).Select(index => index % 10 == 0 ? 1_000_000 : index * 1000).ToList();
         var offsets = await Task.WhenAll(
-            sizes.Select(size => topic.PublishAsync(new byte[size], cancellationToken: Cancellation).AsTask())
+            sizes.Select(size => topic.PublishAsync(new byte[size], cancellationToken: TestCancellationToken).AsTask())
         );
         Assert.Equal(Enumerable.Range(1, 40).Select(offset => (long)offset), offsets.Order());
-        var read = await topic.ReadAsync(cancellationToken: Cancellation).Take(40).ToListAsync(Cancellation);
+        var read = await topic
+            .ReadAsync(cancellationToken: TestCancellationToken)
+            .Take(40)
+            .ToListAsync(TestCancellationToken);
         Assert.Equal(
             offsets.Zip(sizes).OrderBy(pair => pair.First).Select(pair => pair.Second),
             read.Select(message => message.Data.Length)
         );
         await Assert.ThrowsAsync<ArgumentException>(async () =>
-            await topic.PublishAsync(new byte[1_000_001], cancellationToken: Cancellation)
+            await topic.PublishAsync(new byte[1_000_001], cancellationToken: TestCancellationToken)
         );
     }
 
@@ -197,14 +214,16 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
     public async Task Following_a_topic_that_does_not_exist_yet_waits_for_it(bool remote, bool isConsumer)
     {
         var topic = clients.GetClient(remote).GetTopic($"later-{remote}-{isConsumer}");
-        var messages = isConsumer ? topic.ReadAsync("billing", Cancellation) : topic.ReadAsync(1, Cancellation);
-        var first = messages.FirstAsync(Cancellation).AsTask();
+        var messages = isConsumer
+            ? topic.ReadAsync("billing", TestCancellationToken)
+            : topic.ReadAsync(1, TestCancellationToken);
+        var first = messages.FirstAsync(TestCancellationToken).AsTask();
         for (var roundTrip = 0; roundTrip < 20; roundTrip++)
         {
-            Assert.Null(await topic.GetAsync(cancellationToken: Cancellation)); // Reading does not create it.
+            Assert.Null(await topic.GetAsync(cancellationToken: TestCancellationToken)); // Reading does not create it.
         }
 
-        await topic.PublishAsync("one", cancellationToken: Cancellation);
+        await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
         Assert.Equal("one", (await first).Text);
     }
 
@@ -215,16 +234,16 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
     {
         var topic = clients.GetClient(remote).GetTopic($"beyond-{remote}");
         await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-            await topic.ReadAsync(3, Cancellation).FirstAsync(Cancellation)
+            await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
         );
-        await topic.PublishAsync("one", cancellationToken: Cancellation);
+        await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
         var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
-            await topic.ReadAsync(3, Cancellation).FirstAsync(Cancellation)
+            await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
         );
         Assert.Contains("beyond the end", outOfRange.Message, StringComparison.Ordinal);
         Assert.Equal(1, outOfRange.ResumeCursor.Offset);
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            topic.SetConsumerOffsetAsync("billing", 3, cancellationToken: Cancellation)
+            topic.SetConsumerOffsetAsync("billing", 3, cancellationToken: TestCancellationToken)
         );
         Assert.Equal(OrdoErrorCode.MessageNotFound, rejected.ErrorCode);
     }
@@ -235,31 +254,31 @@ public sealed class TopicTests(EmbeddedAndRemoteClientFixture clients) : IClassF
     public async Task Checkpoint_of_a_removed_topic_is_not_stored_in_the_recreated_topic(bool remote)
     {
         var topic = clients.GetClient(remote).GetTopic($"successor-{remote}");
-        var removed = await topic.CreateAsync(cancellationToken: Cancellation);
-        await topic.RemoveAsync(Cancellation);
-        await topic.PublishAsync("new", cancellationToken: Cancellation);
+        var removed = await topic.CreateAsync(cancellationToken: TestCancellationToken);
+        await topic.RemoveAsync(TestCancellationToken);
+        await topic.PublishAsync("new", cancellationToken: TestCancellationToken);
         await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-            topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[1], removed.Id), Cancellation)
+            topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[1], removed.Id), TestCancellationToken)
         );
-        Assert.Null(await topic.GetCheckpointAsync(Cancellation));
+        Assert.Null(await topic.GetCheckpointAsync(TestCancellationToken));
     }
 
-    private static async Task<string> ConsumeAsync(ITopic topic, int count) =>
+    private static async Task<string> ReadAsConsumerAndJoinValuesAsync(ITopic topic, int count) =>
         string.Join(
             ' ',
             await topic
-                .ReadAsync("billing", Cancellation)
+                .ReadAsync("billing", TestCancellationToken)
                 .Take(count)
                 .Select(message => BitConverter.ToInt32(message.Data.Span))
-                .ToListAsync(Cancellation)
+                .ToListAsync(TestCancellationToken)
         );
 
-    private static async Task<TopicMessage> ReadNextAsync(IAsyncEnumerator<TopicMessage> messages)
+    private static async Task<TopicMessage> ReadNextMessageAsync(IAsyncEnumerator<TopicMessage> messages)
     {
         Assert.True(await messages.MoveNextAsync());
         return messages.Current;
     }
 
-    private static (string, string, long) ToTuple(TopicMessage message) =>
+    private static (string, string, long) GetTextContentTypeAndOffset(TopicMessage message) =>
         (message.Text.ToString(CultureInfo.InvariantCulture), message.ContentType, message.Offset);
 }

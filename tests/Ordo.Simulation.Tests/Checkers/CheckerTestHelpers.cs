@@ -7,22 +7,22 @@ namespace Ordo.Simulation.Tests.Checkers;
 /// <summary>Small pieces that the histories for the checkers are made of.</summary>
 internal static class CheckerTestHelpers
 {
-    public static MemberId Member1 { get; } = new(1);
+    public static MemberId Member1Id { get; } = new(1);
 
-    public static MemberId Member2 { get; } = new(2);
+    public static MemberId Member2Id { get; } = new(2);
 
-    public static MemberId Member3 { get; } = new(3);
+    public static MemberId Member3Id { get; } = new(3);
 
-    public static IReadOnlyList<MemberId> ThreeMembers { get; } = [Member1, Member2, Member3];
+    public static IReadOnlyList<MemberId> ThreeMemberIds { get; } = [Member1Id, Member2Id, Member3Id];
 
-    public static RaftEntry CreateEntry(long index, long term, byte content = 0) =>
+    public static RaftEntry CreateRaftEntry(long index, long term, byte content = 0) =>
         new(new LogIndex(index), new Term(term), EntryKind.Command, new[] { content });
 
     /// <summary>
     /// An execution of a command; the result is that of a <c>next</c> from <paramref name="first"/> to
     /// <paramref name="last"/> unless another is given.
     /// </summary>
-    public static CommandExecution CreateExecution(
+    public static CommandExecution CreateCommandExecution(
         ulong position,
         Command command,
         long first = 0,
@@ -34,7 +34,7 @@ internal static class CheckerTestHelpers
         new(
             position,
             new CommandEnvelope(
-                new Origin(Member1, 1, commandNumber == 0 ? position : commandNumber),
+                new Origin(Member1Id, 1, commandNumber == 0 ? position : commandNumber),
                 0,
                 sessionRequestId,
                 command

@@ -11,14 +11,14 @@ public sealed class RaftCheckerTests
     public void Detects_two_leaders_in_one_term()
     {
         var checker = new ElectionSafetyChecker();
-        checker.OnBecameLeader(new Term(1), Member1, incarnation: 1);
-        checker.OnBecameLeader(new Term(1), Member1, incarnation: 1);
-        checker.OnBecameLeader(new Term(2), Member2, incarnation: 1);
+        checker.OnBecameLeader(new Term(1), Member1Id, incarnation: 1);
+        checker.OnBecameLeader(new Term(1), Member1Id, incarnation: 1);
+        checker.OnBecameLeader(new Term(2), Member2Id, incarnation: 1);
         AssertViolation(nameof(ElectionSafetyChecker), () =>
-            checker.OnBecameLeader(new Term(2), Member3, incarnation: 1)
+            checker.OnBecameLeader(new Term(2), Member3Id, incarnation: 1)
         );
         AssertViolation(nameof(ElectionSafetyChecker), () =>
-            checker.OnBecameLeader(new Term(1), Member1, incarnation: 2)
+            checker.OnBecameLeader(new Term(1), Member1Id, incarnation: 2)
         );
     }
 
@@ -26,24 +26,24 @@ public sealed class RaftCheckerTests
     public void Detects_votes_for_two_candidates_in_one_term()
     {
         var checker = new ElectionSafetyChecker();
-        checker.OnVoted(new Term(1), Member1, Member2);
-        checker.OnVoted(new Term(1), Member1, Member2);
-        checker.OnVoted(new Term(2), Member1, Member3);
-        AssertViolation(nameof(ElectionSafetyChecker), () => checker.OnVoted(new Term(1), Member1, Member3));
+        checker.OnVoted(new Term(1), Member1Id, Member2Id);
+        checker.OnVoted(new Term(1), Member1Id, Member2Id);
+        checker.OnVoted(new Term(2), Member1Id, Member3Id);
+        AssertViolation(nameof(ElectionSafetyChecker), () => checker.OnVoted(new Term(1), Member1Id, Member3Id));
     }
 
     [Fact]
     public void Detects_a_log_matching_violation()
     {
         var checker = new LogMatchingChecker();
-        checker.OnEntryAppended(Member1, CreateEntry(2, term: 2), new Term(1));
-        checker.OnEntryAppended(Member2, CreateEntry(2, term: 2), new Term(1));
-        checker.OnEntryAppended(Member2, CreateEntry(2, term: 3), new Term(1));
+        checker.OnEntryAppended(Member1Id, CreateRaftEntry(2, term: 2), new Term(1));
+        checker.OnEntryAppended(Member2Id, CreateRaftEntry(2, term: 2), new Term(1));
+        checker.OnEntryAppended(Member2Id, CreateRaftEntry(2, term: 3), new Term(1));
         AssertViolation(nameof(LogMatchingChecker), () =>
-            checker.OnEntryAppended(Member3, CreateEntry(2, term: 2, content: 1), new Term(1))
+            checker.OnEntryAppended(Member3Id, CreateRaftEntry(2, term: 2, content: 1), new Term(1))
         );
         AssertViolation(nameof(LogMatchingChecker), () =>
-            checker.OnEntryAppended(Member3, CreateEntry(2, term: 2), new Term(2))
+            checker.OnEntryAppended(Member3Id, CreateRaftEntry(2, term: 2), new Term(2))
         );
     }
 
@@ -51,16 +51,16 @@ public sealed class RaftCheckerTests
     public void Detects_conflicting_or_skipped_applied_entries()
     {
         var safety = new StateMachineSafetyChecker();
-        Assert.True(safety.OnEntryApplied(Member1, CreateEntry(1, term: 1)));
-        Assert.False(safety.OnEntryApplied(Member2, CreateEntry(1, term: 1)));
+        Assert.True(safety.OnEntryApplied(Member1Id, CreateRaftEntry(1, term: 1)));
+        Assert.False(safety.OnEntryApplied(Member2Id, CreateRaftEntry(1, term: 1)));
         AssertViolation(nameof(StateMachineSafetyChecker), () =>
-            safety.OnEntryApplied(Member3, CreateEntry(1, term: 2))
+            safety.OnEntryApplied(Member3Id, CreateRaftEntry(1, term: 2))
         );
         AssertViolation(nameof(StateMachineSafetyChecker), () =>
-            safety.OnEntryApplied(Member3, CreateEntry(1, term: 1, content: 1))
+            safety.OnEntryApplied(Member3Id, CreateRaftEntry(1, term: 1, content: 1))
         );
         AssertViolation(nameof(StateMachineSafetyChecker), () =>
-            safety.OnEntryApplied(Member1, CreateEntry(3, term: 1))
+            safety.OnEntryApplied(Member1Id, CreateRaftEntry(3, term: 1))
         );
     }
 
@@ -68,14 +68,14 @@ public sealed class RaftCheckerTests
     public void Detects_a_leader_that_lacks_a_committed_entry()
     {
         var safety = new StateMachineSafetyChecker();
-        safety.OnEntryApplied(Member1, CreateEntry(1, term: 1));
-        safety.OnBecameLeader(Member2, new Term(2), snapshotIndex: default, _ => new Term(1));
-        safety.OnBecameLeader(Member2, new Term(2), snapshotIndex: new LogIndex(1), _ => null);
+        safety.OnEntryApplied(Member1Id, CreateRaftEntry(1, term: 1));
+        safety.OnBecameLeader(Member2Id, new Term(2), snapshotIndex: default, _ => new Term(1));
+        safety.OnBecameLeader(Member2Id, new Term(2), snapshotIndex: new LogIndex(1), _ => null);
         AssertViolation(nameof(StateMachineSafetyChecker), () =>
-            safety.OnBecameLeader(Member3, new Term(3), snapshotIndex: default, _ => null)
+            safety.OnBecameLeader(Member3Id, new Term(3), snapshotIndex: default, _ => null)
         );
         AssertViolation(nameof(StateMachineSafetyChecker), () =>
-            safety.OnBecameLeader(Member3, new Term(3), snapshotIndex: default, _ => new Term(2))
+            safety.OnBecameLeader(Member3Id, new Term(3), snapshotIndex: default, _ => new Term(2))
         );
     }
 
@@ -83,31 +83,31 @@ public sealed class RaftCheckerTests
     public void Detects_a_commit_that_is_not_flushed_on_a_quorum()
     {
         var durability = new DurabilityChecker();
-        durability.OnFlushed(Member1, default, [CreateEntry(1, term: 1), CreateEntry(2, term: 1)]);
+        durability.OnEntriesFlushed(Member1Id, default, [CreateRaftEntry(1, term: 1), CreateRaftEntry(2, term: 1)]);
         AssertViolation(nameof(DurabilityChecker), () =>
-            durability.OnCommitted(Member1, new LogIndex(1), new Term(1), [new Membership(ThreeMembers)])
+            durability.OnCommitted(Member1Id, new LogIndex(1), new Term(1), [new Membership(ThreeMemberIds)])
         );
-        durability.OnFlushed(Member2, default, [CreateEntry(1, term: 1)]);
-        durability.OnCommitted(Member1, new LogIndex(1), new Term(1), [new Membership(ThreeMembers)]);
-        durability.OnFlushed(Member2, default, [CreateEntry(1, term: 2)]);
+        durability.OnEntriesFlushed(Member2Id, default, [CreateRaftEntry(1, term: 1)]);
+        durability.OnCommitted(Member1Id, new LogIndex(1), new Term(1), [new Membership(ThreeMemberIds)]);
+        durability.OnEntriesFlushed(Member2Id, default, [CreateRaftEntry(1, term: 2)]);
         AssertViolation(nameof(DurabilityChecker), () =>
-            durability.OnCommitted(Member1, new LogIndex(1), new Term(1), [new Membership(ThreeMembers)])
+            durability.OnCommitted(Member1Id, new LogIndex(1), new Term(1), [new Membership(ThreeMemberIds)])
         );
-        durability.OnSnapshotInstalled(Member3, new LogIndex(2));
-        durability.OnCommitted(Member1, new LogIndex(2), new Term(1), [new Membership(ThreeMembers)]);
+        durability.OnSnapshotInstalled(Member3Id, new LogIndex(2));
+        durability.OnCommitted(Member1Id, new LogIndex(2), new Term(1), [new Membership(ThreeMemberIds)]);
     }
 
     [Fact]
     public void Detects_a_multi_voter_change_and_a_returning_removed_generation()
     {
-        var checker = new MembershipChangeChecker(ThreeMembers);
+        var checker = new MembershipChangeChecker(ThreeMemberIds);
         AssertViolation(nameof(MembershipChangeChecker), () =>
-            checker.OnCommitted(Member1, CreateConfigurationEntry(Member1))
+            checker.OnCommitted(Member1Id, CreateConfigurationEntry(Member1Id))
         );
-        checker.OnCommitted(Member1, CreateConfigurationEntry(Member1, Member2));
-        checker.OnCommitted(Member1, CreateConfigurationEntry(Member1, Member2, new MemberId(3, Generation: 1)));
+        checker.OnCommitted(Member1Id, CreateConfigurationEntry(Member1Id, Member2Id));
+        checker.OnCommitted(Member1Id, CreateConfigurationEntry(Member1Id, Member2Id, new MemberId(3, Generation: 1)));
         AssertViolation(nameof(MembershipChangeChecker), () =>
-            checker.OnCommitted(Member1, CreateConfigurationEntry(Member1, Member2, Member3))
+            checker.OnCommitted(Member1Id, CreateConfigurationEntry(Member1Id, Member2Id, Member3Id))
         );
 
         static RaftEntry CreateConfigurationEntry(params MemberId[] voters)
@@ -122,14 +122,14 @@ public sealed class RaftCheckerTests
     public void Detects_a_restart_that_loses_a_flushed_committed_entry()
     {
         var safety = new StateMachineSafetyChecker();
-        safety.OnEntryApplied(Member1, CreateEntry(1, term: 1));
+        safety.OnEntryApplied(Member1Id, CreateRaftEntry(1, term: 1));
         var durability = new DurabilityChecker();
-        RaftEntry[] log = [CreateEntry(1, term: 1), CreateEntry(2, term: 1)];
-        durability.OnFlushed(Member1, default, log);
-        durability.OnRecovered(Member1, default, log.AsSpan(0, 1), safety);
-        AssertViolation(nameof(DurabilityChecker), () => durability.OnRecovered(Member1, default, [], safety));
-        durability.OnFlushed(Member2, default, log);
-        durability.OnRecovered(Member2, new LogIndex(1), [], safety);
+        RaftEntry[] log = [CreateRaftEntry(1, term: 1), CreateRaftEntry(2, term: 1)];
+        durability.OnEntriesFlushed(Member1Id, default, log);
+        durability.OnMemberRecovered(Member1Id, default, log.AsSpan(0, 1), safety);
+        AssertViolation(nameof(DurabilityChecker), () => durability.OnMemberRecovered(Member1Id, default, [], safety));
+        durability.OnEntriesFlushed(Member2Id, default, log);
+        durability.OnMemberRecovered(Member2Id, new LogIndex(1), [], safety);
     }
 
     [Fact]
@@ -138,9 +138,9 @@ public sealed class RaftCheckerTests
         var checker = new StateConsistencyChecker();
         checker.AddReferenceHash(new(1, 1));
         checker.AddReferenceHash(new(2, 2));
-        checker.CheckHash(Member1, position: 1, new(2, 2));
-        AssertViolation(nameof(StateConsistencyChecker), () => checker.CheckHash(Member2, position: 1, new(2, 3)));
-        AssertViolation(nameof(StateConsistencyChecker), () => checker.CheckHash(Member2, position: 2, new(2, 2)));
+        checker.CheckHash(Member1Id, position: 1, new(2, 2));
+        AssertViolation(nameof(StateConsistencyChecker), () => checker.CheckHash(Member2Id, position: 1, new(2, 3)));
+        AssertViolation(nameof(StateConsistencyChecker), () => checker.CheckHash(Member2Id, position: 2, new(2, 2)));
     }
 
     [Fact]

@@ -19,7 +19,7 @@ public sealed class RegisterNumberCheckerTests
 
     public RegisterNumberCheckerTests() =>
         _checker.OnCommandApplied(
-            CreateExecution(1, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear))
+            CreateCommandExecution(1, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear))
         );
 
     [Fact]
@@ -27,21 +27,25 @@ public sealed class RegisterNumberCheckerTests
     {
         AssertViolation(CheckerName, () =>
             _checker.OnCommandApplied(
-                CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear))
+                CreateCommandExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear))
             )
         );
         AssertViolation(CheckerName, () =>
             _checker.OnCommandApplied(
-                CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(3, LastDayOfYear))
+                CreateCommandExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(3, LastDayOfYear))
             )
         );
         AssertViolation(CheckerName, () =>
             _checker.OnCommandApplied(
-                CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(1, LastDayOfYear.AddDays(1)))
+                CreateCommandExecution(
+                    2,
+                    SampleIssueNumbersCommand,
+                    result: CreateIssueResult(1, LastDayOfYear.AddDays(1))
+                )
             )
         );
         _checker.OnCommandApplied(
-            CreateExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear))
+            CreateCommandExecution(2, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear))
         );
     }
 
@@ -49,11 +53,15 @@ public sealed class RegisterNumberCheckerTests
     public void Detects_a_reused_void_number_and_a_number_in_a_closed_period()
     {
         _checker.OnCommandApplied(
-            CreateExecution(2, new VoidNumberCommand("i", "2026-1", "x"), result: CreateIssueResult(1, LastDayOfYear))
+            CreateCommandExecution(
+                2,
+                new VoidNumberCommand("i", "2026-1", "x"),
+                result: CreateIssueResult(1, LastDayOfYear)
+            )
         );
         AssertViolation(CheckerName, () =>
             _checker.OnCommandApplied(
-                CreateExecution(
+                CreateCommandExecution(
                     3,
                     new VoidNumberCommand("i", "2026-1", "x"),
                     result: CreateIssueResult(1, LastDayOfYear)
@@ -62,7 +70,7 @@ public sealed class RegisterNumberCheckerTests
         );
         AssertViolation(CheckerName, () =>
             _checker.OnCommandApplied(
-                CreateExecution(
+                CreateCommandExecution(
                     3,
                     SampleIssueNumbersCommand,
                     result: CreateIssueResult(1, LastDayOfYear) with
@@ -73,11 +81,15 @@ public sealed class RegisterNumberCheckerTests
             )
         );
         _checker.OnCommandApplied(
-            CreateExecution(3, new ClosePeriodCommand("i", "2026"), result: CommandResult.FromStatus(CommandStatus.Ok))
+            CreateCommandExecution(
+                3,
+                new ClosePeriodCommand("i", "2026"),
+                result: CommandResult.FromStatus(CommandStatus.Ok)
+            )
         );
         AssertViolation(CheckerName, () =>
             _checker.OnCommandApplied(
-                CreateExecution(4, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear))
+                CreateCommandExecution(4, SampleIssueNumbersCommand, result: CreateIssueResult(2, LastDayOfYear))
             )
         );
     }
@@ -90,7 +102,11 @@ public sealed class RegisterNumberCheckerTests
         _checker.OnArchiveWritten([CreateNumberDescription(voidReason: null)]);
         _checker.CheckFinalState([]);
         _checker.OnCommandApplied(
-            CreateExecution(2, new VoidNumberCommand("i", "2026-1", "x"), result: CreateIssueResult(1, LastDayOfYear))
+            CreateCommandExecution(
+                2,
+                new VoidNumberCommand("i", "2026-1", "x"),
+                result: CreateIssueResult(1, LastDayOfYear)
+            )
         );
         AssertViolation(CheckerName, () => _checker.CheckFinalState([])); // The archive does not know that it is void.
         _checker.CheckFinalState([CreateNumberDescription(voidReason: "x")]);

@@ -13,15 +13,15 @@ public sealed class TopicCheckerTests
     public void Detects_an_offset_gap_or_a_message_applied_twice()
     {
         var offsets = new TopicOffsetChecker();
-        offsets.OnCommandApplied(CreateExecution(1, CreatePublishCommand("a", "b"), 1, 2));
+        offsets.OnCommandApplied(CreateCommandExecution(1, CreatePublishCommand("a", "b"), 1, 2));
         AssertViolation(nameof(TopicOffsetChecker), () =>
-            offsets.OnCommandApplied(CreateExecution(2, CreatePublishCommand("c"), 4, 4))
+            offsets.OnCommandApplied(CreateCommandExecution(2, CreatePublishCommand("c"), 4, 4))
         );
         AssertViolation(nameof(TopicOffsetChecker), () =>
-            offsets.OnCommandApplied(CreateExecution(2, CreatePublishCommand("a"), 3, 3))
+            offsets.OnCommandApplied(CreateCommandExecution(2, CreatePublishCommand("a"), 3, 3))
         );
-        offsets.OnCommandApplied(CreateExecution(3, new RemoveTopicCommand("t"), result: OkResult));
-        offsets.OnCommandApplied(CreateExecution(4, CreatePublishCommand("d"), 1, 1));
+        offsets.OnCommandApplied(CreateCommandExecution(3, new RemoveTopicCommand("t"), result: OkResult));
+        offsets.OnCommandApplied(CreateCommandExecution(4, CreatePublishCommand("d"), 1, 1));
         Assert.Equal(
             ("b", "d", null),
             (offsets.FindMessage(1, 2), offsets.FindMessage(4, 1), offsets.FindMessage(4, 2))
@@ -32,13 +32,13 @@ public sealed class TopicCheckerTests
     public void Detects_a_publish_response_with_the_wrong_offsets()
     {
         var offsets = new TopicOffsetChecker();
-        offsets.OnCommandApplied(CreateExecution(1, CreatePublishCommand("a"), 1, 1));
-        Assert.Equal(1ul, offsets.CheckResponse(CreatePublishCommand("a"), CreateIdsResult(1, 1)).Position);
+        offsets.OnCommandApplied(CreateCommandExecution(1, CreatePublishCommand("a"), 1, 1));
+        Assert.Equal(1ul, offsets.CheckPublishResponse(CreatePublishCommand("a"), CreateIdsResult(1, 1)).Position);
         AssertViolation(nameof(TopicOffsetChecker), () =>
-            offsets.CheckResponse(CreatePublishCommand("a"), CreateIdsResult(2, 2))
+            offsets.CheckPublishResponse(CreatePublishCommand("a"), CreateIdsResult(2, 2))
         );
         AssertViolation(nameof(TopicOffsetChecker), () =>
-            offsets.CheckResponse(CreatePublishCommand("b"), CreateIdsResult(1, 1))
+            offsets.CheckPublishResponse(CreatePublishCommand("b"), CreateIdsResult(1, 1))
         );
     }
 
@@ -46,7 +46,7 @@ public sealed class TopicCheckerTests
     public void Detects_a_read_that_skips_or_alters_a_message()
     {
         var offsets = new TopicOffsetChecker();
-        offsets.OnCommandApplied(CreateExecution(1, CreatePublishCommand("a", "b"), 1, 2));
+        offsets.OnCommandApplied(CreateCommandExecution(1, CreatePublishCommand("a", "b"), 1, 2));
         var checker = new TopicReadChecker(offsets);
         checker.CheckPage(new TopicCursor(0, 1), CreatePage(1, "a", "b"));
         checker.CheckEndOfTopic(new TopicCursor(1, 3));
@@ -59,24 +59,27 @@ public sealed class TopicCheckerTests
     public void Detects_trimming_without_retention_or_past_the_older_checkpoint()
     {
         var checker = new RetentionChecker();
-        checker.OnCommandApplied(CreateExecution(1, CreatePublishCommand("a"), 1, 1), CreateTopicDescription(first: 1));
+        checker.OnCommandApplied(
+            CreateCommandExecution(1, CreatePublishCommand("a"), 1, 1),
+            CreateTopicDescription(first: 1)
+        );
         AssertViolation(nameof(RetentionChecker), () =>
             checker.OnCommandApplied(
-                CreateExecution(2, CreatePublishCommand("b"), 2, 2),
+                CreateCommandExecution(2, CreatePublishCommand("b"), 2, 2),
                 CreateTopicDescription(first: 2)
             )
         );
         checker.OnCommandApplied(
-            CreateExecution(2, new SealCheckpointCommand("t", 7, 1, 3), result: OkResult),
+            CreateCommandExecution(2, new SealCheckpointCommand("t", 7, 1, 3), result: OkResult),
             CreateTopicDescription(first: 1)
         );
         checker.OnCommandApplied(
-            CreateExecution(3, new SealCheckpointCommand("t", 8, 1, 6), result: OkResult),
+            CreateCommandExecution(3, new SealCheckpointCommand("t", 8, 1, 6), result: OkResult),
             CreateTopicDescription(first: 4)
         );
         AssertViolation(nameof(RetentionChecker), () =>
             checker.OnCommandApplied(
-                CreateExecution(4, CreatePublishCommand("c"), 9, 9),
+                CreateCommandExecution(4, CreatePublishCommand("c"), 9, 9),
                 CreateTopicDescription(first: 5)
             )
         );
@@ -114,17 +117,17 @@ public sealed class TopicCheckerTests
     public void Detects_a_replica_that_skipped_or_repeated_a_message()
     {
         var offsets = new TopicOffsetChecker();
-        offsets.OnCommandApplied(CreateExecution(1, CreatePublishCommand("a", "!", "b"), 1, 3));
+        offsets.OnCommandApplied(CreateCommandExecution(1, CreatePublishCommand("a", "!", "b"), 1, 3));
         var checker = new ReplicaStateChecker(offsets);
         var (a, b) = (
-            TopicReplicaClient.ApplyMessage(0, "a"),
-            TopicReplicaClient.ApplyMessage(TopicReplicaClient.ApplyMessage(0, "a"), "b")
+            TopicReplicaClient.ApplyMessageToStateHash(0, "a"),
+            TopicReplicaClient.ApplyMessageToStateHash(TopicReplicaClient.ApplyMessageToStateHash(0, "a"), "b")
         );
         checker.CheckStateHash(1, 3, b);
         checker.CheckStateHash(1, 2, a);
         AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckStateHash(1, 3, a));
         AssertViolation(nameof(ReplicaStateChecker), () =>
-            checker.CheckStateHash(1, 3, TopicReplicaClient.ApplyMessage(b, "b"))
+            checker.CheckStateHash(1, 3, TopicReplicaClient.ApplyMessageToStateHash(b, "b"))
         );
         AssertViolation(nameof(ReplicaStateChecker), () => checker.CheckStateHash(1, 4, b));
     }
@@ -133,12 +136,18 @@ public sealed class TopicCheckerTests
     public void Detects_a_feature_level_raised_before_all_members_support_it()
     {
         var checker = new FeatureLevelChecker();
-        checker.SetSupportedLevel(Member2, 1);
+        checker.SetMemberSupportedLevel(Member2Id, 1);
         AssertViolation(nameof(FeatureLevelChecker), () =>
-            checker.OnCommandApplied(CreateExecution(1, new RaiseFeatureLevelCommand(2), result: OkResult), [Member2])
+            checker.OnCommandApplied(
+                CreateCommandExecution(1, new RaiseFeatureLevelCommand(2), result: OkResult),
+                [Member2Id]
+            )
         );
-        checker.SetSupportedLevel(Member2, 2);
-        checker.OnCommandApplied(CreateExecution(1, new RaiseFeatureLevelCommand(2), result: OkResult), [Member2]);
+        checker.SetMemberSupportedLevel(Member2Id, 2);
+        checker.OnCommandApplied(
+            CreateCommandExecution(1, new RaiseFeatureLevelCommand(2), result: OkResult),
+            [Member2Id]
+        );
         Assert.Equal(2, checker.CurrentLevel);
     }
 
@@ -155,7 +164,13 @@ public sealed class TopicCheckerTests
             [
                 .. messages.Select(
                     (message, index) =>
-                        new StoredMessage(first + index, 0, "", Encoding.ASCII.GetBytes(message), IsSkipped: false)
+                        new StoredMessage(
+                            first + index,
+                            0,
+                            "",
+                            Encoding.ASCII.GetBytes(message),
+                            IsSkippedByReplicas: false
+                        )
                 ),
             ]
         )

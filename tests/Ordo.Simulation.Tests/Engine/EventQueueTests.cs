@@ -20,7 +20,7 @@ public sealed class EventQueueTests
         while (events.RunNext(new Instant(100))) { }
 
         Assert.Equal(["early", "overdue", "late", "as late, arrived later"], executed);
-        Assert.Equal(4, events.ExecutedCount);
+        Assert.Equal(4, events.ExecutedEventCount);
         Assert.Equal(new Instant(100), events.Now);
     }
 

@@ -22,10 +22,13 @@ public sealed class EtcdLeaderAdapterTests
     public void Cloned_process_stops_on_a_batch_written_by_the_original(int commandsInFlight)
     {
         var (original, copy) = (CreateLeaderAdapter(), CreateLeaderAdapter());
-        var first = CreateStoredBatch(original, "invoices", commands: 2);
+        var first = ForwardCommandsAndBuildEtcdBatch(original, "invoices", commands: 2);
         if (commandsInFlight > 0)
         {
-            Assert.NotEqual(first.Name, CreateStoredBatch(copy, "orders", commandsInFlight).Name); // So neither overwrites the other.
+            Assert.NotEqual(
+                first.RelativeKey,
+                ForwardCommandsAndBuildEtcdBatch(copy, "orders", commandsInFlight).RelativeKey
+            ); // So neither overwrites the other.
         }
 
         Assert.Contains(
@@ -33,18 +36,21 @@ public sealed class EtcdLeaderAdapterTests
             Assert.Throws<MemberInvariantException>(() => copy.AppendBatches([first], Now)).Message,
             StringComparison.Ordinal
         );
-        Assert.Empty(copy.Outbox);
+        Assert.Empty(copy.MessagesToMember);
         original.AppendBatches([first], Now);
-        Assert.Equal(2, Assert.IsType<AppendRequest>(Assert.Single(original.Outbox)).Entries.Length);
+        Assert.Equal(2, Assert.IsType<AppendRequest>(Assert.Single(original.MessagesToMember)).Entries.Length);
     }
 
     [Fact]
     public void Newer_incarnation_stops_the_older_one_but_not_vice_versa()
     {
         var (earlier, later) = (CreateLeaderAdapter(), CreateLeaderAdapter(DefaultIncarnation + 1));
-        later.AppendBatches([CreateStoredBatch(earlier, "invoices", commands: 1)], Now);
+        later.AppendBatches([ForwardCommandsAndBuildEtcdBatch(earlier, "invoices", commands: 1)], Now);
         Assert.Throws<MemberInvariantException>(() =>
-            earlier.AppendBatches([CreateStoredBatch(later, "invoices", commands: 1, DefaultIncarnation + 1)], Now)
+            earlier.AppendBatches(
+                [ForwardCommandsAndBuildEtcdBatch(later, "invoices", commands: 1, DefaultIncarnation + 1)],
+                Now
+            )
         );
     }
 
@@ -52,9 +58,9 @@ public sealed class EtcdLeaderAdapterTests
     public void Rejects_a_batch_whose_value_was_modified()
     {
         var leader = CreateLeaderAdapter();
-        var changed = CreateStoredBatch(leader, "invoices", commands: 1) with
+        var changed = ForwardCommandsAndBuildEtcdBatch(leader, "invoices", commands: 1) with
         {
-            Value = CreateStoredBatch(CreateLeaderAdapter(), "orders", commands: 1).Value,
+            Value = ForwardCommandsAndBuildEtcdBatch(CreateLeaderAdapter(), "orders", commands: 1).Value,
         };
         Assert.Contains(
             "was not written by this version of Ordo",
@@ -72,7 +78,7 @@ public sealed class EtcdLeaderAdapterTests
             Assert.False(leader.IsMemberLagging);
             leader.AppendBatches(
                 [
-                    CreateStoredBatch(CreateLeaderAdapter(), "invoices", commands: 30_000) with
+                    ForwardCommandsAndBuildEtcdBatch(CreateLeaderAdapter(), "invoices", commands: 30_000) with
                     {
                         CreateRevision = revision,
                     },
@@ -82,7 +88,7 @@ public sealed class EtcdLeaderAdapterTests
         }
 
         Assert.True(leader.IsMemberLagging);
-        leader.ReceiveFromMember(new AppendAccepted(new(1), ((AppendRequest)leader.Outbox[0]).LeaderCommit));
+        leader.ReceiveFromMember(new AppendAccepted(new(1), ((AppendRequest)leader.MessagesToMember[0]).LeaderCommit));
         Assert.False(leader.IsMemberLagging);
     }
 
@@ -97,12 +103,12 @@ public sealed class EtcdLeaderAdapterTests
                 MemberMetadata.Empty
             )
         );
-        leader.ClusterClock.Observe(1000, Now, Now);
+        leader.ClusterClock.RecordObservedClusterTime(1000, Now, Now);
         return leader;
     }
 
     /// <summary>The first batch of a start, as etcd holds it.</summary>
-    private static EtcdKeyValue CreateStoredBatch(
+    private static EtcdKeyValue ForwardCommandsAndBuildEtcdBatch(
         EtcdLeaderAdapter leader,
         string sequence,
         int commands,
@@ -116,7 +122,7 @@ public sealed class EtcdLeaderAdapterTests
                 [.. Enumerable.Range(1, commands).Select(EncodeCommand)]
             )
         );
-        var (name, value) = leader.DequeueBatch(Now)!.Value;
+        var (name, value) = leader.DequeueBatchToPut(Now)!.Value;
         return new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value);
 
         ReadOnlyMemory<byte> EncodeCommand(int number)

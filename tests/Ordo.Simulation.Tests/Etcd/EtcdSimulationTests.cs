@@ -44,10 +44,10 @@ public sealed class EtcdSimulationTests
                 HasRollingUpgrade = false,
             };
             var etcd = new SimulatedEtcd(seed, profile);
-            var violation = InvariantViolationException.RunAndCatch(etcd.World.Run);
+            var violation = InvariantViolationException.RunAndCaptureViolation(etcd.World.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             trimmed += etcd.TrimmedKeyCount;
-            overwritten += etcd.OverwrittenKeyCount;
+            overwritten += etcd.OverwritingPutCount;
         }
 
         Assert.True(trimmed > 35 * count, "Hardly anything left etcd.");

@@ -16,8 +16,8 @@ internal sealed class SimulatedEtcd
     private readonly Dictionary<string, EtcdKeyValue> _keyValuesByKey = [];
     private readonly List<EtcdKeyValue> _putHistory = []; // As a watch tells them: those that overwrite, too.
     private readonly Dictionary<MemberId, MemberStatus> _memberStatuses = [];
-    private readonly Dictionary<MemberId, long> _snapshotRevisions = [];
-    private Connection? _leaseHolderConnection;
+    private readonly Dictionary<MemberId, long> _snapshotRevisionByMember = [];
+    private MemberBackendConnection? _leaseHolderConnection;
     private Instant _leaseExpiresAt;
     private long _clusterTimeMs;
     private Instant _unavailableUntil = new(0);
@@ -25,9 +25,9 @@ internal sealed class SimulatedEtcd
     public SimulatedEtcd(ulong seed, SimulationProfile profile)
     {
         _world = new SimulationWorld(seed, profile, backendFactory: (process, recovered) =>
-            new Connection(this, process, recovered)
+            new MemberBackendConnection(this, process, recovered)
         );
-        _random = _world.CreateRandom("etcd");
+        _random = _world.CreateNamedRandom("etcd");
         for (
             var time = TimeSpan.FromSeconds(2);
             time < TimeSpan.FromSeconds(48);
@@ -50,13 +50,13 @@ internal sealed class SimulatedEtcd
     private long Revision { get; set; } = 7;
 
     /// <summary>How many puts arrived when their key had been written already.</summary>
-    public long OverwrittenKeyCount { get; private set; }
+    public long OverwritingPutCount { get; private set; }
 
     /// <summary>
     /// Lets something reach etcd, and its answer come back. One of both may be lost, or there is no majority: then it
     /// is tried again.
     /// </summary>
-    private void SendRequest(MemberProcess process, Func<Action> request) =>
+    private void SimulateRequestWithRetries(MemberProcess process, Func<Action> request) =>
         process.ScheduleAction(_world.PickClientNetworkDelay(), () =>
         {
             var isUnavailable = _world.EventQueue.Now < _unavailableUntil;
@@ -73,7 +73,7 @@ internal sealed class SimulatedEtcd
             {
                 process.ScheduleAction(
                     _random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(500)),
-                    () => SendRequest(process, request)
+                    () => SimulateRequestWithRetries(process, request)
                 );
             }
         });
@@ -85,17 +85,17 @@ internal sealed class SimulatedEtcd
         _putHistory.Add(
             _keyValuesByKey[name] = new EtcdKeyValue(name, existing?.CreateRevision ?? Revision, Revision, value)
         );
-        OverwrittenKeyCount += existing is null ? 0 : 1;
+        OverwritingPutCount += existing is null ? 0 : 1;
     }
 
-    private KeyReadResult ReadRanges(List<KeyRange> ranges) =>
+    private EtcdReadResult ReadRanges(List<EtcdKeyRange> ranges) =>
         new(
             Revision,
             [
                 .. _keyValuesByKey.Values.Where(key =>
                     ranges.Exists(range =>
-                        string.CompareOrdinal(range.Start, key.Name) <= 0
-                        && string.CompareOrdinal(key.Name, range.End) < 0
+                        string.CompareOrdinal(range.Start, key.RelativeKey) <= 0
+                        && string.CompareOrdinal(key.RelativeKey, range.End) < 0
                     )
                 ),
             ]
@@ -104,31 +104,31 @@ internal sealed class SimulatedEtcd
     /// <summary>Removes what all durable snapshots cover; a name that is gone is new again.</summary>
     private void TrimKeysCoveredBySnapshots()
     {
-        var minSnapshotRevision = _world.MemberIds.Min(member => _snapshotRevisions.GetValueOrDefault(member));
+        var minSnapshotRevision = _world.MemberIds.Min(member => _snapshotRevisionByMember.GetValueOrDefault(member));
         TrimmedKeyCount += _putHistory
             .Where(put => put.CreateRevision < minSnapshotRevision)
-            .Count(put => _keyValuesByKey.Remove(put.Name));
+            .Count(put => _keyValuesByKey.Remove(put.RelativeKey));
         _putHistory.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
     }
 
     /// <summary>The way of one member's process to etcd, as <see cref="EtcdBackend"/> is in production.</summary>
-    private sealed class Connection : Simulation.ISimulatedLogBackend
+    private sealed class MemberBackendConnection : Simulation.ISimulatedLogBackend
     {
         private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(50); // The shortest time-out of an election is 80 ms here.
 
         private readonly SimulatedEtcd _etcd;
         private readonly MemberProcess _memberProcess;
         private readonly EtcdLeaderAdapter _leaderAdapter;
-        private readonly HashSet<Handshake> _postedHandshakes = [];
+        private readonly HashSet<Handshake> _peerHandshakesDeliveredToMember = [];
         private long _lastWatchedRevision;
 
-        public Connection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
+        public MemberBackendConnection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
         {
             (_etcd, _memberProcess) = (etcd, process);
             _leaderAdapter = new EtcdLeaderAdapter(process.MemberIdWithGeneration, recovered);
             _lastWatchedRevision = _leaderAdapter.LastBatchRevision - 1;
             process.PostInput(
-                new HandshakeInput(
+                new HandshakeReceivedInput(
                     process.CreateOutgoingHandshake(BootstrapMachine.ExternalBackendMemberId) with
                     {
                         From = BootstrapMachine.ExternalBackendMemberId,
@@ -136,29 +136,29 @@ internal sealed class SimulatedEtcd
                     }
                 )
             );
-            _etcd.SendRequest(process, RegisterMember);
+            _etcd.SimulateRequestWithRetries(process, RegisterMember);
         }
 
         public void SendToLeader(PeerMessage message)
         {
             _leaderAdapter.ReceiveFromMember(message);
-            FlushOutbox();
+            DeliverAdapterOutboxToMember();
             WriteNextBatch();
             if (message is MemberStatus status)
             {
                 _etcd._memberStatuses[_memberProcess.MemberIdWithGeneration] = status;
             }
 
-            if (_leaderAdapter.DequeueReads() is { Count: > 0 } reads)
+            if (_leaderAdapter.DequeuePendingReadIds() is { Count: > 0 } reads)
             {
                 var missingRanges = _leaderAdapter.GetMissingLogRanges();
-                _etcd.SendRequest(_memberProcess, () =>
+                _etcd.SimulateRequestWithRetries(_memberProcess, () =>
                 {
                     var found = _etcd.ReadRanges(missingRanges);
                     return () =>
                     {
                         _leaderAdapter.ConfirmReads(found, reads);
-                        FlushOutbox();
+                        DeliverAdapterOutboxToMember();
                     };
                 });
             }
@@ -169,7 +169,7 @@ internal sealed class SimulatedEtcd
         /// <summary>What its snapshot ends with must stay, and must still be there.</summary>
         private Action RegisterMember()
         {
-            _etcd._snapshotRevisions[_memberProcess.MemberId] = _leaderAdapter.LastBatchRevision;
+            _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = _leaderAdapter.LastBatchRevision;
             _etcd._clusterTimeMs =
                 _etcd._clusterTimeMs > 0
                     ? _etcd._clusterTimeMs
@@ -188,9 +188,9 @@ internal sealed class SimulatedEtcd
 
             return () =>
             {
-                SendHeartbeat();
+                RunHeartbeatLoop();
                 PollWatch();
-                RunMaintenance();
+                RenewLeaseAndSyncClusterState();
             };
         }
 
@@ -204,9 +204,9 @@ internal sealed class SimulatedEtcd
                 ._putHistory.Skip(_etcd._putHistory.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
                 .Take(maxEvents)
                 .ToList();
-            _leaderAdapter.AppendBatches(events, _memberProcess.Now);
+            _leaderAdapter.AppendBatches(events, _memberProcess.LocalMonotonicNow);
             _lastWatchedRevision = events.LastOrDefault()?.ModRevision ?? _lastWatchedRevision;
-            FlushOutbox();
+            DeliverAdapterOutboxToMember();
             WriteNextBatch();
             _memberProcess.ScheduleAction(
                 _etcd._random.NextInRange(
@@ -219,7 +219,7 @@ internal sealed class SimulatedEtcd
 
         private void WriteNextBatch()
         {
-            if (_leaderAdapter.DequeueBatch(_memberProcess.Now) is not var (name, value))
+            if (_leaderAdapter.DequeueBatchToPut(_memberProcess.LocalMonotonicNow) is not var (name, value))
             {
                 return;
             }
@@ -233,7 +233,7 @@ internal sealed class SimulatedEtcd
                 );
             }
 
-            _etcd.SendRequest(_memberProcess, () =>
+            _etcd.SimulateRequestWithRetries(_memberProcess, () =>
             {
                 _etcd.Put(name, value);
                 return () =>
@@ -244,17 +244,17 @@ internal sealed class SimulatedEtcd
             });
         }
 
-        private void SendHeartbeat() => _etcd.SendRequest(_memberProcess, () => () =>
+        private void RunHeartbeatLoop() => _etcd.SimulateRequestWithRetries(_memberProcess, () => () =>
                 {
-                    _leaderAdapter.SendHeartbeat();
-                    FlushOutbox();
-                    _memberProcess.ScheduleAction(HeartbeatInterval, SendHeartbeat);
+                    _leaderAdapter.QueueHeartbeatToMember();
+                    DeliverAdapterOutboxToMember();
+                    _memberProcess.ScheduleAction(HeartbeatInterval, RunHeartbeatLoop);
                 });
 
         /// <summary>
         /// Whoever holds the lease makes the age; and members hear of each other, and tell what may go.
         /// </summary>
-        private void RunMaintenance() => _etcd.SendRequest(_memberProcess, () =>
+        private void RenewLeaseAndSyncClusterState() => _etcd.SimulateRequestWithRetries(_memberProcess, () =>
             {
                 var now = _etcd._world.EventQueue.Now;
                 if (_etcd._leaseHolderConnection == this || now >= _etcd._leaseExpiresAt)
@@ -263,25 +263,30 @@ internal sealed class SimulatedEtcd
                 }
 
                 var holdsLease = _etcd._leaseHolderConnection == this;
-                var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.Now);
-                _etcd._snapshotRevisions[_memberProcess.MemberId] = Math.Max(
-                    _etcd._snapshotRevisions[_memberProcess.MemberId],
+                var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.LocalMonotonicNow);
+                _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = Math.Max(
+                    _etcd._snapshotRevisionByMember[_memberProcess.MemberId],
                     _leaderAdapter.SnapshotRevision
                 );
                 _etcd.TrimKeysCoveredBySnapshots();
                 return () =>
                 {
-                    _leaderAdapter.ClusterClock.Observe(clusterTimeMs, requestedAt, _memberProcess.Now);
+                    _leaderAdapter.ClusterClock.RecordObservedClusterTime(
+                        clusterTimeMs,
+                        requestedAt,
+                        _memberProcess.LocalMonotonicNow
+                    );
                     if (
                         holdsLease
                         && _etcd._clusterTimeMs == clusterTimeMs
-                        && _leaderAdapter.ClusterClock.Estimate(_memberProcess.Now) is { } estimateMs
+                        && _leaderAdapter.ClusterClock.EstimateClusterTimeMs(_memberProcess.LocalMonotonicNow)
+                            is { } estimateMs
                     )
                     {
-                        _leaderAdapter.ClusterClock.Observe(
+                        _leaderAdapter.ClusterClock.RecordObservedClusterTime(
                             _etcd._clusterTimeMs = estimateMs,
-                            _memberProcess.Now,
-                            _memberProcess.Now
+                            _memberProcess.LocalMonotonicNow,
+                            _memberProcess.LocalMonotonicNow
                         );
                     }
 
@@ -302,23 +307,23 @@ internal sealed class SimulatedEtcd
                             .Select(host =>
                                 host.Process!.CreateOutgoingHandshake(_memberProcess.MemberIdWithGeneration)
                             )
-                            .Where(_postedHandshakes.Add)
+                            .Where(_peerHandshakesDeliveredToMember.Add)
                     )
                     {
-                        _memberProcess.PostInput(new HandshakeInput(handshake));
+                        _memberProcess.PostInput(new HandshakeReceivedInput(handshake));
                     }
 
                     WriteNextBatch();
-                    _memberProcess.ScheduleAction(TimeSpan.FromSeconds(1), RunMaintenance);
+                    _memberProcess.ScheduleAction(TimeSpan.FromSeconds(1), RenewLeaseAndSyncClusterState);
                 };
             });
 
-        private void FlushOutbox()
+        private void DeliverAdapterOutboxToMember()
         {
-            _leaderAdapter.Outbox.ForEach(message =>
+            _leaderAdapter.MessagesToMember.ForEach(message =>
                 _memberProcess.PostInput(new PeerMessageInput(BootstrapMachine.ExternalBackendMemberId, message))
             );
-            _leaderAdapter.Outbox.Clear();
+            _leaderAdapter.MessagesToMember.Clear();
         }
     }
 }

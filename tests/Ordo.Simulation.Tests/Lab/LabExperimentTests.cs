@@ -32,7 +32,7 @@ public sealed class LabExperimentTests
     {
         var interactive = new LabExperiment(7, MemberCount, new ManualFault(MillisecondsToInstant(5_000), "power-1"));
         RunInSteps(interactive, 1_000, stepMs: 16);
-        interactive.ScheduleFaults([
+        interactive.ReplaceScheduledFaults([
             new ManualFault(MillisecondsToInstant(500), "power-1"),
             new ManualFault(MillisecondsToInstant(3_500), "start-2"),
         ]); // Nothing else any more, and the first is past.
@@ -79,7 +79,7 @@ public sealed class LabExperimentTests
                 experiment.InjectFault(faults[^1].Spec);
             }
 
-            HealAllFaults(experiment);
+            HealAllFaultsAndStartMembers(experiment);
             var positionBefore = experiment.World.Checkers.ReferenceStatePosition;
             experiment.RunUntil(MillisecondsToInstant(40_000));
             Assert.True(
@@ -118,7 +118,7 @@ public sealed class LabExperimentTests
         Assert.Throws<FormatException>(() => new LabExperiment(1, members));
 
     /// <summary>Everything is mended, and all members run.</summary>
-    private static void HealAllFaults(LabExperiment experiment)
+    private static void HealAllFaultsAndStartMembers(LabExperiment experiment)
     {
         experiment.InjectFault("calm");
         experiment.InjectFault("heal");
@@ -156,7 +156,7 @@ public sealed class LabExperimentTests
         return string.Join(
             '\n',
             experiment.World.Hosts.Select(host =>
-                host.RunningProcess?.Member is { } member
+                host.ProcessWithStartedMember?.Member is { } member
                     ? $"{member.Raft.Role} {member.Raft.Term} {member.Raft.LastIndex} {member.State.Position} {member.State.Hash}"
                     : "down"
             )

@@ -66,7 +66,7 @@ public sealed class LabTourTests
     {
         var experiment = new LabExperiment(293, 3, new ManualFault(SecondsToInstant(2), "kill-3"));
         var responses = new List<string>();
-        experiment.World.Observer.CommandCompleted = (attempt, outcome, result) =>
+        experiment.World.Observer.CommandAttemptEnded = (attempt, outcome, result) =>
         {
             if (attempt.Command is NextIdsCommand { Name: "orders", IdempotencyKey: "5-4" })
             {
@@ -84,7 +84,7 @@ public sealed class LabTourTests
     private static string FormatRole(SimulatedHost host) =>
         host.Process is null ? "down"
         : host.Process.IsPaused ? "frozen"
-        : host.RunningProcess!.Member!.Raft.Role switch
+        : host.ProcessWithStartedMember!.Member!.Raft.Role switch
         {
             RaftRole.Leader => "leader",
             RaftRole.Follower => "follower",

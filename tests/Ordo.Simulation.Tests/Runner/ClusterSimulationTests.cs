@@ -9,18 +9,22 @@ public sealed class ClusterSimulationTests
 
     [Fact]
     public void The_first_seeds_violate_no_invariant() =>
-        RunSeeds(firstSeed: 1, count: TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 60));
+        SimulateSeedsAndAssertSuccess(
+            firstSeed: 1,
+            count: TestRun.ChooseRoundCountByTier(defaultTier: 20, higherTiers: 60)
+        );
 
     [Fact]
     [Tier(TestTier.All)]
-    public void Fresh_seeds_violate_no_invariant() => RunSeeds((ulong)TestSeed.Get(), count: RandomSeedCount);
+    public void Fresh_seeds_violate_no_invariant() =>
+        SimulateSeedsAndAssertSuccess((ulong)TestSeed.Get(), count: RandomSeedCount);
 
     [Fact]
     [Tier(TestTier.All)]
     public void A_replaced_member_that_is_slower_than_the_clients_catches_up_when_they_stop() =>
-        RunSeeds(firstSeed: 731821459, count: 1);
+        SimulateSeedsAndAssertSuccess(firstSeed: 731821459, count: 1);
 
-    private static void RunSeeds(ulong firstSeed, int count)
+    private static void SimulateSeedsAndAssertSuccess(ulong firstSeed, int count)
     {
         using var output = new StringWriter();
         var exitCode = SimulateCommand.Run(new SimulateOptions { FirstSeed = firstSeed, MaxSeeds = count }, output);

@@ -17,21 +17,21 @@ public sealed class FaultKindTests
 
         Assert.Empty(totals.GetMissingCoverage());
         totals.Add(run);
-        var zeroCounters = RunTotals.RequiredCounterNames.Where(name =>
+        var zeroCounters = RunTotals.RequiredNonZeroCounterNames.Where(name =>
             run.Counters.GetAll().Single(counter => counter.Name == name).Count == 0
         );
         Assert.Equal(
             FaultKind.All.Select(kind => kind.Name).Except(run.FaultCounts.Keys),
-            totals.GetMissingCoverage().Except(RunTotals.RequiredCounterNames)
+            totals.GetMissingCoverage().Except(RunTotals.RequiredNonZeroCounterNames)
         );
         Assert.Equal(
             zeroCounters,
             totals
                 .GetMissingCoverage()
-                .Intersect(RunTotals.RequiredCounterNames)
-                .OrderBy(name => Array.IndexOf(RunTotals.RequiredCounterNames, name))
+                .Intersect(RunTotals.RequiredNonZeroCounterNames)
+                .OrderBy(name => Array.IndexOf(RunTotals.RequiredNonZeroCounterNames, name))
         );
-        Assert.Contains(nameof(SimulationCounters.ReadsDuringLeaderFault), RunTotals.RequiredCounterNames);
+        Assert.Contains(nameof(SimulationCounters.ReadsDuringLeaderFault), RunTotals.RequiredNonZeroCounterNames);
     }
 
     [Fact]

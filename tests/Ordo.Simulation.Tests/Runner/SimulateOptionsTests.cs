@@ -46,7 +46,7 @@ public sealed class SimulateOptionsTests
             {
                 FirstSeed = 7,
                 MaxSeeds = 9,
-                StopsAtFailure = true,
+                StopsAtFirstFailure = true,
             },
             Parse("--seed", "7", "--seeds", "9", "--stop-at-failure")
         );

@@ -7,7 +7,7 @@ namespace Ordo.Simulation.Tests.Runner;
 /// <summary>The generated workload covers every command and read, and the state machine passes its checkers.</summary>
 public sealed class WorkloadTests
 {
-    private const int CommandsPerCluster = 400;
+    private const int CommandsBetweenRestores = 400;
 
     [Fact]
     public void Simulated_clusters_apply_every_kind_of_command_between_restarts_and_restores()
@@ -21,7 +21,7 @@ public sealed class WorkloadTests
                 HasRandomCommandClients = true,
             };
             var world = new Simulation.SimulationWorld(seed, profile) { CommandApplied = RecordAppliedKind };
-            var violation = InvariantViolationException.RunAndCatch(world.Run);
+            var violation = InvariantViolationException.RunAndCaptureViolation(world.Run);
             Assert.True(violation is null, $"seed {seed}: {violation}");
             counters.Add(world.Counters);
         }
@@ -49,7 +49,7 @@ public sealed class WorkloadTests
         var methods = typeof(OrdoState)
             .GetProperties()
             .Select(property => property.PropertyType)
-            .Where(type => type.IsAssignableTo(typeof(IStateFeature)))
+            .Where(type => type.IsAssignableTo(typeof(IStateMachineModule)))
             .SelectMany(type =>
                 type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
             )
@@ -69,7 +69,9 @@ public sealed class WorkloadTests
     {
         foreach (var seed in TestSeed.GetSeeds(1, TestRun.ChooseRoundCountByTier(defaultTier: 5, higherTiers: 100)))
         {
-            var violation = InvariantViolationException.RunAndCatch(() => RunWithoutCluster(seed));
+            var violation = InvariantViolationException.RunAndCaptureViolation(() =>
+                RunWorkloadOnStateMachineOnly(seed)
+            );
             Assert.True(violation is null, $"seed {seed}: {violation}");
         }
     }
@@ -77,7 +79,7 @@ public sealed class WorkloadTests
     /// <summary>
     /// Returns what the members of a cluster would propose first, or null once that has been applied.
     /// </summary>
-    private static GeneratedRequest? NextSetupRequest(OrdoState state)
+    private static GeneratedRequest? FindPendingSetupRequest(OrdoState state)
     {
         const long topicBytes = 300;
         Command? command = state switch
@@ -85,10 +87,10 @@ public sealed class WorkloadTests
             { ClusterFeatureLevel.Current: < FeatureLevel.MaxSupported } => new RaiseFeatureLevelCommand(
                 FeatureLevel.MaxSupported
             ),
-            { Quotas.CurrentQuotas.MaxTopicBytes: > topicBytes } => new SetQuotasCommand(
+            { Quotas.CurrentQuotas.MaxTotalTopicBytes: > topicBytes } => new SetQuotasCommand(
                 Quotas.Default with
                 {
-                    MaxTopicBytes = topicBytes,
+                    MaxTotalTopicBytes = topicBytes,
                 }
             ),
             _ => null,
@@ -96,7 +98,7 @@ public sealed class WorkloadTests
         return command is null ? null : new GeneratedRequest(command, SessionRequestId: null, Principal.System);
     }
 
-    private static void RunWithoutCluster(ulong seed)
+    private static void RunWorkloadOnStateMachineOnly(ulong seed)
     {
         var random = new SeededRandom(seed);
         var uniquenessChecker = new NumberUniquenessChecker();
@@ -109,12 +111,14 @@ public sealed class WorkloadTests
                 random,
                 reloadChance: 0.5
             );
-            var backupAfter = random.NextBool(0.25) ? CommandsPerCluster : random.NextInRange(1, CommandsPerCluster);
+            var backupAfter = random.NextBool(0.25)
+                ? CommandsBetweenRestores
+                : random.NextInRange(1, CommandsBetweenRestores);
             InMemoryBackup? backup = null;
-            for (var number = 1; number <= CommandsPerCluster; number++)
+            for (var number = 1; number <= CommandsBetweenRestores; number++)
             {
-                var (command, session, principal) = NextSetupRequest(state)
-                    ?? generator.NextRequest(snapshots.NeverReloadedState);
+                var (command, session, principal) = FindPendingSetupRequest(state)
+                    ?? generator.GenerateNextRequest(snapshots.NeverReloadedState);
                 var origin = new Origin(new MemberId(1), Incarnation: 1, (ulong)number);
                 var timeMs =
                     state.ClusterTimeMs + (random.NextBool(0.002) ? SessionTable.IdleTimeoutMs + 1 : random.Next(100));
@@ -127,7 +131,7 @@ public sealed class WorkloadTests
                     new CommandEnvelope(origin, timeMs, session, command),
                     result
                 );
-                generator.OnResult(command, result);
+                generator.RecordOpenedSession(command, result);
                 snapshots.OnCommandApplied(bytes.WrittenSpan, execution, state.Hash);
                 uniquenessChecker.OnCommandApplied(execution);
                 backup = number == backupAfter ? new InMemoryBackup(state) : backup;
@@ -135,7 +139,7 @@ public sealed class WorkloadTests
 
             state = backup!.LoadState();
             uniquenessChecker.OnRestore(state);
-            state.ResetForRestore([], nowMs: 0);
+            state.PrepareForRestoredCluster([], nowMs: 0);
         }
     }
 }

@@ -16,8 +16,10 @@ public sealed class MemberClockTests
         for (var localMicroseconds = 1_000_501; localMicroseconds < 1_002_500; localMicroseconds += 37)
         {
             var worldTime = clock.ToWorldTime(new Instant(localMicroseconds));
-            Assert.True(clock.ToLocalTime(worldTime) >= new Instant(localMicroseconds));
-            Assert.True(clock.ToLocalTime(new Instant(worldTime.Microseconds - 1)) < new Instant(localMicroseconds));
+            Assert.True(clock.ToLocalMonotonicTime(worldTime) >= new Instant(localMicroseconds));
+            Assert.True(
+                clock.ToLocalMonotonicTime(new Instant(worldTime.Microseconds - 1)) < new Instant(localMicroseconds)
+            );
         }
     }
 
@@ -26,10 +28,10 @@ public sealed class MemberClockTests
     {
         var clock = new MemberClock(new Instant(0));
         clock.SetDrift(new Instant(1000), 100_000);
-        Assert.Equal(new Instant(1000), clock.ToLocalTime(new Instant(1000)));
-        Assert.Equal(new Instant(2100), clock.ToLocalTime(new Instant(2000)));
+        Assert.Equal(new Instant(1000), clock.ToLocalMonotonicTime(new Instant(1000)));
+        Assert.Equal(new Instant(2100), clock.ToLocalMonotonicTime(new Instant(2000)));
         clock.SetDrift(new Instant(2000), 0);
-        Assert.Equal(new Instant(3100), clock.ToLocalTime(new Instant(3000)));
+        Assert.Equal(new Instant(3100), clock.ToLocalMonotonicTime(new Instant(3000)));
     }
 
     [Fact]

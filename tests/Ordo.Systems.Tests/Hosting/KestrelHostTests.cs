@@ -14,7 +14,7 @@ public sealed class KestrelHostTests
     [Fact]
     public async Task Serves_TCP_and_HTTP_on_separate_ports()
     {
-        var port = FreePorts.AllocateRange(2);
+        var port = TestPortAllocator.AllocateTcpRange(2);
         await using var host = new KestrelHost();
         host.ListenTcp(GetLoopbackEndPoint(port), async connection =>
             await connection.Transport.Output.WriteAsync("bare"u8.ToArray())
@@ -52,10 +52,10 @@ public sealed class KestrelHostTests
         int status
     )
     {
-        var port = FreePorts.AllocateTcp();
+        var port = TestPortAllocator.AllocateTcp();
         await using var host = new KestrelHost
         {
-            HostName = "node.example",
+            PublicHostName = "node.example",
             IsPeerOrigin = origin => origin.Host == "peer.example",
             IsStateChangingGet = request => request.Path == "/write",
         };
@@ -81,7 +81,7 @@ public sealed class KestrelHostTests
         {
             GetEnvironmentVariable = name => name == variable ? $"*,{entry}" : null,
         };
-        host.ListenHttp(GetLoopbackEndPoint(FreePorts.AllocateTcp()));
+        host.ListenHttp(GetLoopbackEndPoint(TestPortAllocator.AllocateTcp()));
 
         var failure = await Assert.ThrowsAsync<CommandLine.CommandException>(() => host.StartAsync(TestCancellation));
 
@@ -91,7 +91,7 @@ public sealed class KestrelHostTests
     [Fact]
     public async Task Start_error_names_the_port_that_is_in_use()
     {
-        var port = FreePorts.AllocateRange(2);
+        var port = TestPortAllocator.AllocateTcpRange(2);
         using var otherListener = new TcpListener(GetLoopbackEndPoint(port + 1));
         otherListener.Start();
         await using var host = new KestrelHost();
@@ -106,7 +106,7 @@ public sealed class KestrelHostTests
     public async Task Start_fails_on_a_non_local_address()
     {
         await using var host = new KestrelHost();
-        host.ListenHttp(new IPEndPoint(IPAddress.Parse("192.0.2.1"), FreePorts.AllocateTcp()));
+        host.ListenHttp(new IPEndPoint(IPAddress.Parse("192.0.2.1"), TestPortAllocator.AllocateTcp()));
         Assert.Contains(
             "cannot be listened on",
             (await Assert.ThrowsAsync<ListenException>(() => host.StartAsync(TestCancellation))).Message,

@@ -27,7 +27,7 @@ public sealed class FileReceiverTests : IDisposable
             .Range(0, 10)
             .Select(client =>
                 Task.Factory.StartNew(
-                    () => receiver.SendFile(CreateRandomFile($"{client}", client * 20_000), $"f{client}"),
+                    () => receiver.SendFileToReceiver(CreateRandomFile($"{client}", client * 20_000), $"f{client}"),
                     TestContext.Current.CancellationToken,
                     TaskCreationOptions.LongRunning,
                     TaskScheduler.Default
@@ -52,7 +52,7 @@ public sealed class FileReceiverTests : IDisposable
             new InboxOptions(_destinationFolder.Path),
             new StopAndWaitReceiverOptions { MaxDatagramSize = 65_507 }
         );
-        Assert.Equal(StopAndWaitSenderAction.Done, receiver.SendFile(CreateRandomFile("a", 10_000_000), "a"));
+        Assert.Equal(StopAndWaitSenderAction.Done, receiver.SendFileToReceiver(CreateRandomFile("a", 10_000_000), "a"));
         Assert.Equal(File.ReadAllBytes(_sourceFolder["a"]), File.ReadAllBytes(_destinationFolder["a"]));
     }
 
@@ -61,10 +61,10 @@ public sealed class FileReceiverTests : IDisposable
     {
         using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_destinationFolder.Path));
         var path = CreateRandomFile("a", 10);
-        receiver.SendFile(path, "a");
-        receiver.SendFile(path, "x/a");
-        receiver.SendFile(path, "a");
-        Assert.Equal([("a", "a"), ("a", "a.1"), ("a", "a.2")], receiver.StoredFiles);
+        receiver.SendFileToReceiver(path, "a");
+        receiver.SendFileToReceiver(path, "x/a");
+        receiver.SendFileToReceiver(path, "a");
+        Assert.Equal([("a", "a"), ("a", "a.1"), ("a", "a.2")], receiver.StoredFileNames);
     }
 
     [Fact]
@@ -73,16 +73,16 @@ public sealed class FileReceiverTests : IDisposable
         using var receiver = new StopAndWaitReceiverFixture(
             new InboxOptions(_destinationFolder.Path) { MaxFileSize = 100 }
         );
-        using var socket = Connect(receiver);
+        using var socket = ConnectUdpSocket(receiver);
         string[] starts = ["s | 0 | .. | 5", "s | 0 | /etc/x | 5", "s | 0 |  | 5", "s | 0 | a | 101"];
         foreach (var start in starts)
         {
             socket.Send(Encoding.UTF8.GetBytes(start));
         }
 
-        await SendAndExpectAsync(socket, "s | 0 | a | 100", "a | 1 | 1024");
-        Assert.Equal(starts.Length, receiver.Errors.Count);
-        Assert.All(receiver.Errors, line => Assert.Contains("is refused", line, StringComparison.Ordinal));
+        await ResendUntilExpectedResponseAsync(socket, "s | 0 | a | 100", "a | 1 | 1024");
+        Assert.Equal(starts.Length, receiver.ErrorLines.Count);
+        Assert.All(receiver.ErrorLines, line => Assert.Contains("is refused", line, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -93,27 +93,27 @@ public sealed class FileReceiverTests : IDisposable
             new InboxOptions(_destinationFolder.Path) { Overwrite = true },
             new StopAndWaitReceiverOptions { MaxSessions = 16 }
         );
-        var attackers = Enumerable.Range(0, 6).Select(_ => Connect(receiver)).ToList();
-        using var client = Connect(receiver);
-        await SendAndExpectAsync(client, "s | 0 | client | 2000", "a | 1 | 1024");
+        var attackers = Enumerable.Range(0, 6).Select(_ => ConnectUdpSocket(receiver)).ToList();
+        using var client = ConnectUdpSocket(receiver);
+        await ResendUntilExpectedResponseAsync(client, "s | 0 | client | 2000", "a | 1 | 1024");
         for (var sequence = 1; sequence <= 2000; sequence++)
         {
             for (var i = 0; i < 3; i++)
             {
-                attackers[random.Next(attackers.Count)].Send(CreateRandomMessage(random));
+                attackers[random.Next(attackers.Count)].Send(CreateRandomDatagram(random));
             }
 
-            await SendAndExpectAsync(client, $"d | {sequence} | x", $"a | {sequence + 1}");
+            await ResendUntilExpectedResponseAsync(client, $"d | {sequence} | x", $"a | {sequence + 1}");
         }
 
         attackers.ForEach(attacker => attacker.Dispose());
         Assert.Equal(new string('x', 2000), File.ReadAllText(_destinationFolder["client"]));
-        Assert.Contains(receiver.StoredFiles, file => file.Name != "client");
-        Assert.Contains(receiver.Errors, line => line.Contains("is refused", StringComparison.Ordinal));
+        Assert.Contains(receiver.StoredFileNames, file => file.Name != "client");
+        Assert.Contains(receiver.ErrorLines, line => line.Contains("is refused", StringComparison.Ordinal));
     }
 
     /// <summary>A start, a piece of a file, which is often the one that is waited for, or anything.</summary>
-    private static byte[] CreateRandomMessage(SeededRandom random)
+    private static byte[] CreateRandomDatagram(SeededRandom random)
     {
         string[] names = ["x", "y", "x | y", "..", "/x", "", "d/x", "ж", new string('n', 300)];
         switch (random.Next(5))
@@ -146,7 +146,7 @@ public sealed class FileReceiverTests : IDisposable
         return _sourceFolder[name];
     }
 
-    private static Socket Connect(StopAndWaitReceiverFixture receiver)
+    private static Socket ConnectUdpSocket(StopAndWaitReceiverFixture receiver)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         socket.Connect(receiver.LocalEndPoint);
@@ -157,7 +157,7 @@ public sealed class FileReceiverTests : IDisposable
     /// Sends a message and waits for its answer, sending again where the system dropped one of them. Answers to what
     /// was asked before may come, too, when that was sent again.
     /// </summary>
-    private static async Task SendAndExpectAsync(Socket socket, string message, string expected)
+    private static async Task ResendUntilExpectedResponseAsync(Socket socket, string message, string expected)
     {
         const int MaxAttempts = 30;
         var buffer = new byte[2000];

@@ -6,42 +6,42 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed class GuideTests : IAsyncLifetime
 {
-    private const string GuidePath = "systems/Ordo.Transfer/docs/GUIDE.md";
+    private const string GuideMarkdownPath = "systems/Ordo.Transfer/docs/GUIDE.md";
 
-    private readonly TemporaryFolder _folder = new();
+    private readonly TemporaryFolder _tempFolder = new();
     private readonly Dictionary<string, string> _portSubstitutions = new[] { "7600", "7601", "7610" }.ToDictionary(
         port => port,
-        _ => $"{FreePorts.AllocateUdp()}",
+        _ => $"{TestPortAllocator.AllocateUdp()}",
         StringComparer.Ordinal
     );
-    private readonly List<TestProcess> _servers = [];
+    private readonly List<TestChildProcess> _serverProcesses = [];
 
     public ValueTask InitializeAsync()
     {
-        File.WriteAllText(_folder["README.md"], "What is sent.");
-        Directory.CreateDirectory(_folder["docs"]);
-        File.WriteAllText(_folder["docs/PAGE.md"], "And a page.");
+        File.WriteAllText(_tempFolder["README.md"], "What is sent.");
+        Directory.CreateDirectory(_tempFolder["docs"]);
+        File.WriteAllText(_tempFolder["docs/PAGE.md"], "And a page.");
         return ValueTask.CompletedTask;
     }
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _servers)
+        foreach (var server in _serverProcesses)
         {
             await server.DisposeAsync();
         }
 
-        _folder.Dispose();
+        _tempFolder.Dispose();
     }
 
     [Fact]
     public async Task Every_command_in_the_guide_works()
     {
-        var commands = MarkdownGuide.ReadShellCommands(GuidePath);
+        var commands = MarkdownGuide.ReadShellCommands(GuideMarkdownPath);
         Assert.Equal(3, commands.Count(command => command.IsServer));
         foreach (var (line, isServer) in commands)
         {
-            await (isServer ? StartServerAsync(line) : RunCommandAsync(line));
+            await (isServer ? StartServerAsync(line) : RunGuideCommandAndVerifyAsync(line));
         }
 
         string[] expected =
@@ -56,7 +56,7 @@ public sealed class GuideTests : IAsyncLifetime
             "read-this.md",
             "through-the-relay.md",
         ];
-        var inbox = _folder["inbox"];
+        var inbox = _tempFolder["inbox"];
         Assert.Equal(
             expected,
             Directory
@@ -68,16 +68,16 @@ public sealed class GuideTests : IAsyncLifetime
 
     private async Task StartServerAsync(string line)
     {
-        var server = TestProcess.StartShell(_folder.Path, $"exec {SubstitutePorts(line)}");
-        _servers.Add(server);
+        var server = TestChildProcess.StartShellCommand(_tempFolder.Path, $"exec {SubstitutePorts(line)}");
+        _serverProcesses.Add(server);
         await server.WaitForErrorLineAsync(error =>
             _portSubstitutions.Values.Any(port => error.Contains(port, StringComparison.Ordinal))
         );
     }
 
-    private async Task RunCommandAsync(string line)
+    private async Task RunGuideCommandAndVerifyAsync(string line)
     {
-        await using var process = TestProcess.StartShell(_folder.Path, SubstitutePorts(line));
+        await using var process = TestChildProcess.StartShellCommand(_tempFolder.Path, SubstitutePorts(line));
         var (exitCode, output, errors) = await process.WaitForResultAsync();
         Assert.True(exitCode == 0, $"{line}: {string.Join('\n', errors)}");
         if (line.EndsWith("notes.txt --classic", StringComparison.Ordinal))
@@ -85,7 +85,11 @@ public sealed class GuideTests : IAsyncLifetime
             // A busy machine adds timeouts and repeated lines to the output that the page shows.
             var lines = output.Where(text => !text.StartsWith("Timeout", StringComparison.Ordinal)).Distinct();
             var block = $"```text\n{string.Join('\n', lines.Select(text => text.TrimEnd()))}\n```";
-            Assert.Contains(block, File.ReadAllText(Repository.GetFullPath(GuidePath)), StringComparison.Ordinal);
+            Assert.Contains(
+                block,
+                File.ReadAllText(Repository.GetFullPath(GuideMarkdownPath)),
+                StringComparison.Ordinal
+            );
         }
     }
 

@@ -12,32 +12,37 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 /// <summary>A receiver of the classic protocol in this process, on a port that the system chooses.</summary>
 internal sealed class StopAndWaitReceiverFixture : IReceiverReporter, IDisposable
 {
-    private readonly UdpPort _udpPort = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+    private readonly UdpSocket _udpPort = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
     private readonly FileReceiver _receiver;
-    private readonly Thread _thread;
+    private readonly Thread _receiverThread;
 
     public StopAndWaitReceiverFixture(InboxOptions inbox, StopAndWaitReceiverOptions? options = null)
     {
-        _receiver = new FileReceiver(_udpPort, Inbox.Open(inbox), this, options ?? new StopAndWaitReceiverOptions());
-        _thread = new Thread(_receiver.Run);
-        _thread.Start();
+        _receiver = new FileReceiver(
+            _udpPort,
+            Inbox.OpenAndRemoveStaleFiles(inbox),
+            this,
+            options ?? new StopAndWaitReceiverOptions()
+        );
+        _receiverThread = new Thread(_receiver.Run);
+        _receiverThread.Start();
     }
 
     public IPEndPoint LocalEndPoint => _udpPort.LocalEndPoint;
 
     /// <summary>Files that stand: what they were to be called, and what they are called.</summary>
-    public ConcurrentQueue<(string RequestedName, string Name)> StoredFiles { get; } = new();
+    public ConcurrentQueue<(string RequestedName, string Name)> StoredFileNames { get; } = new();
 
     /// <summary>What was told beside.</summary>
-    public ConcurrentQueue<string> Errors { get; } = new();
+    public ConcurrentQueue<string> ErrorLines { get; } = new();
 
     /// <summary>Sends a file to it.</summary>
-    public StopAndWaitSenderAction SendFile(string path, string name)
+    public StopAndWaitSenderAction SendFileToReceiver(string path, string name)
     {
-        using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+        using var port = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
         using var file = SourceFile.Open(path);
         using var console = new SenderConsole(showStopAndWaitOutput: false);
-        return new StopAndWaitSendLoop(port, LocalEndPoint.ToPeer(), console).Run(
+        return new StopAndWaitSendLoop(port, LocalEndPoint.ToPeerEndPoint(), console).Run(
             file,
             name,
             supportsFastMode: false,
@@ -49,28 +54,33 @@ internal sealed class StopAndWaitReceiverFixture : IReceiverReporter, IDisposabl
 
     void IReceiverReporter.OnStopAndWaitSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     ) { }
 
-    void IReceiverReporter.OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
-        StoredFiles.Enqueue((requestedName, name));
+    void IReceiverReporter.OnFileStored(
+        PeerEndPoint from,
+        string requestedName,
+        string name,
+        long size,
+        bool isFastMode
+    ) => StoredFileNames.Enqueue((requestedName, name));
 
     void IReceiverReporter.OnFileFailed(
         FileFailureKind kind,
-        Peer from,
+        PeerEndPoint from,
         string requestedName,
         long size,
         string reason
-    ) => Errors.Enqueue(kind.FormatMessage(from, requestedName, reason));
+    ) => ErrorLines.Enqueue(kind.FormatMessage(from, requestedName, reason));
 
-    void IReceiverReporter.Warn(string line) => Errors.Enqueue(line);
+    void IReceiverReporter.Warn(string line) => ErrorLines.Enqueue(line);
 
     public void Dispose()
     {
         _receiver.Stop();
-        _thread.Join();
+        _receiverThread.Join();
         _receiver.Dispose();
         _udpPort.Dispose();
     }

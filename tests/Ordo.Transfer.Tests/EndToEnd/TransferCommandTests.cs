@@ -12,7 +12,7 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 [Tier(TestTier.Integration)]
 public sealed class TransferCommandTests : IDisposable
 {
-    private const string ReadyLine = "Server is ready to recieve messages";
+    private const string ReceiverReadyLine = "Server is ready to recieve messages";
 
     private readonly TemporaryFolder _sourceFolder = new();
     private readonly TemporaryFolder _destinationFolder = new();
@@ -42,9 +42,9 @@ public sealed class TransferCommandTests : IDisposable
         await SendWithPythonClientAsync(port, _sourceFolder["bars"], "a | b");
         Assert.Equal(File.ReadAllText(_sourceFolder["bars"]), File.ReadAllText(_destinationFolder["a | b.1"]));
 
-        Assert.Equal(0, await receiver.InterruptAsync());
+        Assert.Equal(0, await receiver.InterruptAndWaitAsync());
         var output = receiver.OutputLines;
-        Assert.Equal(ReadyLine, output[0]);
+        Assert.Equal(ReceiverReadyLine, output[0]);
         Assert.Matches(@"^starting message was recieved from client: \('127\.0\.0\.1', \d+\)$", output[1]);
         Assert.Equal(["File name is: f0", " Total size is: 0"], output.Skip(2).Take(2));
         Assert.StartsWith("File download complete", output[4], StringComparison.Ordinal);
@@ -85,11 +85,13 @@ public sealed class TransferCommandTests : IDisposable
         // If the machine stalls for longer than the session lasts, the attempt is repeated with another file.
         var attempt = 0;
         await Eventually.TrueAsync("a duplicate is acknowledged", async () =>
-            await TryExchangeAsync(client, $"s | 0 | f{attempt++} | 1")
-            && await TryExchangeAsync(client, "d | 1 | x")
-            && await TryExchangeAsync(client, "d | 1 | x")
+            await TrySendAndAwaitResponseAsync(client, $"s | 0 | f{attempt++} | 1")
+            && await TrySendAndAwaitResponseAsync(client, "d | 1 | x")
+            && await TrySendAndAwaitResponseAsync(client, "d | 1 | x")
         );
-        await Eventually.TrueAsync("the session has expired", async () => !await TryExchangeAsync(client, "d | 1 | x"));
+        await Eventually.TrueAsync("the session has expired", async () =>
+            !await TrySendAndAwaitResponseAsync(client, "d | 1 | x")
+        );
 
         await receiver.WaitForOutputLineAsync(line => line == "Received duplicate");
     }
@@ -98,11 +100,11 @@ public sealed class TransferCommandTests : IDisposable
     public async Task Sends_files_to_the_Python_server()
     {
         var port = AllocatePort();
-        await using var server = TransferProcess.StartPythonPeer("server", port, _destinationFolder.Path);
+        await using var server = TransferProcessLauncher.StartPythonPeer("server", port, _destinationFolder.Path);
         await server.WaitForOutputLineAsync(line => line == "ready");
         foreach (var size in new[] { 0, 1, 5000 })
         {
-            await using var sender = TransferProcess.Start(
+            await using var sender = TransferProcessLauncher.StartTransferCommand(
                 "send",
                 $"127.0.0.1:{port}",
                 CreateRandomFile($"{size}", size),
@@ -135,7 +137,10 @@ public sealed class TransferCommandTests : IDisposable
         await using var receiver = await StartReceiverAsync(port);
         using (var client = new UdpClient("127.0.0.1", int.Parse(port, CultureInfo.InvariantCulture)))
         {
-            while (!await TryExchangeAsync(client, "s | 0 | a | 5000") || !await TryExchangeAsync(client, "d | 1 | x"))
+            while (
+                !await TrySendAndAwaitResponseAsync(client, "s | 0 | a | 5000")
+                || !await TrySendAndAwaitResponseAsync(client, "d | 1 | x")
+            )
             {
                 // A machine that was away for three seconds has lost the session, and it begins anew.
             }
@@ -147,11 +152,11 @@ public sealed class TransferCommandTests : IDisposable
                 StringComparison.Ordinal
             )
         );
-        Assert.Equal(0, await receiver.InterruptAsync());
+        Assert.Equal(0, await receiver.InterruptAndWaitAsync());
         Assert.Empty(_destinationFolder.FileAndFolderNames);
     }
 
-    private static async Task<bool> TryExchangeAsync(UdpClient client, string message)
+    private static async Task<bool> TrySendAndAwaitResponseAsync(UdpClient client, string message)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         timeout.CancelAfter(TimeSpan.FromSeconds(2));
@@ -175,13 +180,13 @@ public sealed class TransferCommandTests : IDisposable
 
         // As on a file system of small files: a write beyond is an error, and no signal. Without W^X the runtime makes
         // no large file of its own.
-        await using var receiver = TestProcess.StartShell(
+        await using var receiver = TestChildProcess.StartShellCommand(
             _sourceFolder.Path,
             $"trap '' XFSZ; ulimit -f 2048; DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir '{_destinationFolder.Path}' --classic"
         );
-        await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
+        await receiver.WaitForOutputLineAsync(line => line == ReceiverReadyLine);
         await using (
-            var largeSender = TransferProcess.Start(
+            var largeSender = TransferProcessLauncher.StartTransferCommand(
                 "send",
                 $"127.0.0.1:{port}",
                 CreateRandomFile("large", 3_000_000),
@@ -196,7 +201,7 @@ public sealed class TransferCommandTests : IDisposable
             );
         }
 
-        await using var smallSender = TransferProcess.Start(
+        await using var smallSender = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{port}",
             CreateRandomFile("small", 10_000),
@@ -212,12 +217,12 @@ public sealed class TransferCommandTests : IDisposable
         // The limit of the shell stands for that of the file system: the system answers with the same error once the
         // signal is ignored. The runtime would map a file that is larger.
         var port = AllocatePort();
-        await using var receiver = TestProcess.StartShell(
+        await using var receiver = TestChildProcess.StartShellCommand(
             _destinationFolder.Path,
             $"trap '' XFSZ && ulimit -f 2048 && DOTNET_EnableWriteXorExecute=0 exec ./ordo transfer receive {port} --dir ."
         );
-        await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
-        await using var sender = TransferProcess.Start(
+        await receiver.WaitForOutputLineAsync(line => line == ReceiverReadyLine);
+        await using var sender = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{port}",
             "--all",
@@ -234,7 +239,7 @@ public sealed class TransferCommandTests : IDisposable
     [Fact]
     public async Task Sender_fails_after_five_attempts_without_a_response()
     {
-        await using var sender = TransferProcess.Start(
+        await using var sender = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{AllocatePort()}",
             CreateRandomFile("a", 10)
@@ -252,7 +257,7 @@ public sealed class TransferCommandTests : IDisposable
     public async Task Json_option_prints_only_json()
     {
         var port = AllocatePort();
-        await using var receiver = TransferProcess.Start(
+        await using var receiver = TransferProcessLauncher.StartTransferCommand(
             "receive",
             port,
             "--dir",
@@ -261,7 +266,7 @@ public sealed class TransferCommandTests : IDisposable
             "--json"
         );
         await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
-        await using var sender = TransferProcess.Start(
+        await using var sender = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{port}",
             "--all",
@@ -283,7 +288,7 @@ public sealed class TransferCommandTests : IDisposable
     public async Task Json_output_has_one_line_per_file_whether_stored_or_failed()
     {
         var port = AllocatePort();
-        await using var receiver = TransferProcess.Start(
+        await using var receiver = TransferProcessLauncher.StartTransferCommand(
             "receive",
             port,
             "--dir",
@@ -293,7 +298,7 @@ public sealed class TransferCommandTests : IDisposable
             "--json"
         );
         await receiver.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
-        await using var sender = TransferProcess.Start(
+        await using var sender = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{port}",
             "--all",
@@ -313,7 +318,7 @@ public sealed class TransferCommandTests : IDisposable
             line.Contains("\"event\":\"rejected\",\"name\":\"large\"", StringComparison.Ordinal)
         );
 
-        await using var senderWithoutReceiver = TransferProcess.Start(
+        await using var senderWithoutReceiver = TransferProcessLauncher.StartTransferCommand(
             "send",
             $"127.0.0.1:{AllocatePort()}",
             _sourceFolder["small"],
@@ -332,8 +337,8 @@ public sealed class TransferCommandTests : IDisposable
         var port = AllocatePort();
         occupiedSocket.Bind(new IPEndPoint(IPAddress.Loopback, int.Parse(port, CultureInfo.InvariantCulture)));
         File.WriteAllText(_sourceFolder["file"], "");
-        await AssertFailsAsync(1, "is taken", "receive", port);
-        await AssertFailsAsync(
+        await AssertCommandFailsAsync(1, "is taken", "receive", port);
+        await AssertCommandFailsAsync(
             1,
             "there can be no directory",
             "receive",
@@ -341,39 +346,50 @@ public sealed class TransferCommandTests : IDisposable
             "--dir",
             _sourceFolder["file/inbox"]
         );
-        await AssertFailsAsync(1, "there is no file 'missing'", "send", "127.0.0.1:9", "missing");
+        await AssertCommandFailsAsync(1, "there is no file 'missing'", "send", "127.0.0.1:9", "missing");
         Directory.CreateDirectory(_sourceFolder["empty"]);
-        await AssertFailsAsync(1, "there is no file in", "send", "127.0.0.1:9", _sourceFolder["empty"]);
-        await AssertFailsAsync(2, "--dir must name a folder", "receive", AllocatePort(), "--dir", "");
-        await AssertFailsAsync(2, "would send to itself", "relay", port, $"127.0.0.1:{port}");
-        await AssertFailsAsync(2, "put --all before several files", "send", "127.0.0.1:9", "a", "b", "c");
-        await AssertFailsAsync(2, "it leads to another folder", "send", "127.0.0.1:9", _sourceFolder["file"], "..");
-        await AssertFailsAsync(2, "see ", "send", "127.0.0.1", "a");
-        await AssertFailsAsync(2, "see ", "receive", "70000");
+        await AssertCommandFailsAsync(1, "there is no file in", "send", "127.0.0.1:9", _sourceFolder["empty"]);
+        await AssertCommandFailsAsync(2, "--dir must name a folder", "receive", AllocatePort(), "--dir", "");
+        await AssertCommandFailsAsync(2, "would send to itself", "relay", port, $"127.0.0.1:{port}");
+        await AssertCommandFailsAsync(2, "put --all before several files", "send", "127.0.0.1:9", "a", "b", "c");
+        await AssertCommandFailsAsync(
+            2,
+            "it leads to another folder",
+            "send",
+            "127.0.0.1:9",
+            _sourceFolder["file"],
+            ".."
+        );
+        await AssertCommandFailsAsync(2, "see ", "send", "127.0.0.1", "a");
+        await AssertCommandFailsAsync(2, "see ", "receive", "70000");
     }
 
-    private static async Task AssertFailsAsync(int expectedExitCode, string expectedError, params string[] arguments)
+    private static async Task AssertCommandFailsAsync(
+        int expectedExitCode,
+        string expectedError,
+        params string[] arguments
+    )
     {
-        await using var process = TransferProcess.Start(arguments);
+        await using var process = TransferProcessLauncher.StartTransferCommand(arguments);
         var (exitCode, output, errors) = await process.WaitForResultAsync();
         Assert.Equal((expectedExitCode, 0), (exitCode, output.Count));
         Assert.Contains(expectedError, Assert.Single(errors), StringComparison.Ordinal);
     }
 
-    private static string AllocatePort() => $"{FreePorts.AllocateUdp()}";
+    private static string AllocatePort() => $"{TestPortAllocator.AllocateUdp()}";
 
     private static async Task SendWithPythonClientAsync(string port, string path, string name)
     {
-        await using var client = TransferProcess.StartPythonPeer("client", $"127.0.0.1:{port}", path, name);
+        await using var client = TransferProcessLauncher.StartPythonPeer("client", $"127.0.0.1:{port}", path, name);
         var (exitCode, output, errors) = await client.WaitForResultAsync();
         Assert.True(exitCode == 0, string.Join('\n', errors));
         Assert.Equal("sent", Assert.Single(output));
     }
 
-    private async Task<TestProcess> StartReceiverAsync(string port)
+    private async Task<TestChildProcess> StartReceiverAsync(string port)
     {
-        var receiver = TransferProcess.Start("receive", port, "--dir", _destinationFolder.Path);
-        await receiver.WaitForOutputLineAsync(line => line == ReadyLine);
+        var receiver = TransferProcessLauncher.StartTransferCommand("receive", port, "--dir", _destinationFolder.Path);
+        await receiver.WaitForOutputLineAsync(line => line == ReceiverReadyLine);
         return receiver;
     }
 

@@ -7,13 +7,13 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 public sealed class TransferFaultTests : IAsyncDisposable
 {
     private const string FileName = "file";
-    private const string TimeoutSeconds = "300";
+    private const string SenderTimeoutSecondsArgument = "300";
 
     private readonly TemporaryFolder _sourceFolder = new();
     private readonly TemporaryFolder _inboxFolder = new();
-    private readonly List<TestProcess> _processes = [];
-    private readonly string _receiverPort = $"{FreePorts.AllocateUdp()}";
-    private readonly string _relayPort = $"{FreePorts.AllocateUdp()}";
+    private readonly List<TestChildProcess> _processes = [];
+    private readonly string _receiverPort = $"{TestPortAllocator.AllocateUdp()}";
+    private readonly string _relayPort = $"{TestPortAllocator.AllocateUdp()}";
 
     public async ValueTask DisposeAsync()
     {
@@ -31,10 +31,12 @@ public sealed class TransferFaultTests : IAsyncDisposable
     {
         File.WriteAllBytes(_sourceFolder[FileName], RandomNumberGenerator.GetBytes(4_000));
         await StartReceiverAsync(_receiverPort);
-        var proxy = TrackProcess(Python.StartScript("StopAndWait/lossy_proxy.py", [], _relayPort, _receiverPort));
+        var proxy = TrackProcessForDisposal(
+            Python.StartScript("StopAndWait/lossy_proxy.py", [], _relayPort, _receiverPort)
+        );
         await proxy.WaitForOutputLineAsync(line => line == "ready");
 
-        await AssertArrivesIntactAsync(StartSender(_relayPort, "--classic"));
+        await AssertFileArrivesIntactAsync(StartSender(_relayPort, "--classic"));
 
         foreach (var fault in (string[])["drop", "duplicate", "delay"])
         {
@@ -48,13 +50,13 @@ public sealed class TransferFaultTests : IAsyncDisposable
     {
         var (receiver, relay, sender) = await StartSlowTransferAsync();
 
-        await receiver.KillAsync();
-        await relay.KillAsync();
+        await receiver.KillAndWaitAsync();
+        await relay.KillAndWaitAsync();
         Assert.False(File.Exists(_inboxFolder[FileName]));
 
         // The new receiver takes the relay's port, so that the rest arrives at full speed.
         await StartReceiverAsync(_relayPort);
-        await AssertArrivesIntactAsync(sender);
+        await AssertFileArrivesIntactAsync(sender);
     }
 
     [Fact]
@@ -62,39 +64,58 @@ public sealed class TransferFaultTests : IAsyncDisposable
     {
         var (_, _, sender) = await StartSlowTransferAsync();
 
-        await sender.KillAsync();
+        await sender.KillAndWaitAsync();
         Assert.False(File.Exists(_inboxFolder[FileName]));
 
-        await AssertArrivesIntactAsync(StartSender(_receiverPort, "--timeout", TimeoutSeconds));
+        await AssertFileArrivesIntactAsync(StartSender(_receiverPort, "--timeout", SenderTimeoutSecondsArgument));
     }
 
     /// <summary>Starts a transfer that would take 40 seconds, and waits until its first bytes are stored.</summary>
-    private async Task<(TestProcess Receiver, TestProcess Relay, TestProcess Sender)> StartSlowTransferAsync()
+    private async Task<(
+        TestChildProcess Receiver,
+        TestChildProcess Relay,
+        TestChildProcess Sender
+    )> StartSlowTransferAsync()
     {
         File.WriteAllBytes(_sourceFolder[FileName], RandomNumberGenerator.GetBytes(40_000_000));
         var receiver = await StartReceiverAsync(_receiverPort);
-        var relay = TrackProcess(
-            TransferProcess.Start("relay", _relayPort, $"127.0.0.1:{_receiverPort}", "--rate", "1000000")
+        var relay = TrackProcessForDisposal(
+            TransferProcessLauncher.StartTransferCommand(
+                "relay",
+                _relayPort,
+                $"127.0.0.1:{_receiverPort}",
+                "--rate",
+                "1000000"
+            )
         );
         await relay.WaitForErrorLineAsync(line => line.Contains("Ctrl-C ends it", StringComparison.Ordinal));
-        var sender = StartSender(_relayPort, "--timeout", TimeoutSeconds);
+        var sender = StartSender(_relayPort, "--timeout", SenderTimeoutSecondsArgument);
         await Eventually.TrueAsync("a part of the file is stored", () =>
             new DirectoryInfo(_inboxFolder.Path).EnumerateFiles().Any(file => file.Length > 0)
         );
         return (receiver, relay, sender);
     }
 
-    private async Task<TestProcess> StartReceiverAsync(string port)
+    private async Task<TestChildProcess> StartReceiverAsync(string port)
     {
-        var receiver = TrackProcess(TransferProcess.Start("receive", port, "--dir", _inboxFolder.Path));
+        var receiver = TrackProcessForDisposal(
+            TransferProcessLauncher.StartTransferCommand("receive", port, "--dir", _inboxFolder.Path)
+        );
         await receiver.WaitForOutputLineAsync(line => line.StartsWith("Server is ready", StringComparison.Ordinal));
         return receiver;
     }
 
-    private TestProcess StartSender(string port, params string[] options) =>
-        TrackProcess(TransferProcess.Start(["send", $"127.0.0.1:{port}", _sourceFolder[FileName], .. options]));
+    private TestChildProcess StartSender(string port, params string[] options) =>
+        TrackProcessForDisposal(
+            TransferProcessLauncher.StartTransferCommand([
+                "send",
+                $"127.0.0.1:{port}",
+                _sourceFolder[FileName],
+                .. options,
+            ])
+        );
 
-    private async Task AssertArrivesIntactAsync(TestProcess sender)
+    private async Task AssertFileArrivesIntactAsync(TestChildProcess sender)
     {
         (await sender.WaitForResultAsync()).AssertSuccess();
         Assert.True(
@@ -102,7 +123,7 @@ public sealed class TransferFaultTests : IAsyncDisposable
         );
     }
 
-    private TestProcess TrackProcess(TestProcess process)
+    private TestChildProcess TrackProcessForDisposal(TestChildProcess process)
     {
         _processes.Add(process);
         return process;

@@ -14,28 +14,28 @@ internal sealed class AckDroppingProxy : IDisposable
     private readonly IPEndPoint _receiverEndPoint;
     private readonly Socket _senderSideSocket = OpenSocket();
     private readonly Socket _receiverSideSocket = OpenSocket();
-    private readonly Thread _thread;
+    private readonly Thread _forwardingThread;
     private EndPoint? _senderEndPoint;
-    private ulong _sessionId;
+    private ulong _interruptedSessionId;
     private volatile bool _shouldForwardAcks;
     private volatile bool _isStopped;
 
     public AckDroppingProxy(IPEndPoint server)
     {
         _receiverEndPoint = server;
-        _thread = new Thread(Run);
-        _thread.Start();
+        _forwardingThread = new Thread(RunForwardingLoop);
+        _forwardingThread.Start();
     }
 
     public IPEndPoint LocalEndPoint => (IPEndPoint)_senderSideSocket.LocalEndPoint!;
 
     /// <summary>Ends the session, and lets everything pass from then on.</summary>
-    public void StopDroppingAcks() => _shouldForwardAcks = true;
+    public void EndSessionAndStopDroppingAcks() => _shouldForwardAcks = true;
 
     public void Dispose()
     {
         _isStopped = true;
-        _thread.Join();
+        _forwardingThread.Join();
         _senderSideSocket.Dispose();
         _receiverSideSocket.Dispose();
     }
@@ -50,7 +50,7 @@ internal sealed class AckDroppingProxy : IDisposable
         return socket;
     }
 
-    private void Run()
+    private void RunForwardingLoop()
     {
         const int PollMicroseconds = 1_000;
         var buffer = new byte[65_536];
@@ -68,18 +68,19 @@ internal sealed class AckDroppingProxy : IDisposable
             foreach (var socket in ready)
             {
                 EndPoint from = new IPEndPoint(IPAddress.Any, 0);
-                Forward(socket, buffer.AsSpan(0, socket.ReceiveFrom(buffer, ref from)), from);
+                ForwardOrDropDatagram(socket, buffer.AsSpan(0, socket.ReceiveFrom(buffer, ref from)), from);
             }
         }
     }
 
-    private void Forward(Socket socket, ReadOnlySpan<byte> datagram, EndPoint from)
+    private void ForwardOrDropDatagram(Socket socket, ReadOnlySpan<byte> datagram, EndPoint from)
     {
         Assert.True(DatagramHeader.TryRead(datagram, out var header));
         if (socket == _senderSideSocket)
         {
             _senderEndPoint = from;
-            _sessionId = header.Kind == DatagramKind.Data && !_shouldForwardAcks ? header.SessionId : _sessionId;
+            _interruptedSessionId =
+                header.Kind == DatagramKind.Data && !_shouldForwardAcks ? header.SessionId : _interruptedSessionId;
             _receiverSideSocket.SendTo(datagram, SocketFlags.None, _receiverEndPoint);
         }
         else if (_shouldForwardAcks || header.Kind == DatagramKind.Accept)
@@ -90,8 +91,8 @@ internal sealed class AckDroppingProxy : IDisposable
 
     private byte[] CreateUnknownSessionDatagram()
     {
-        var datagram = new byte[DatagramHeader.Size];
-        new DatagramHeader(DatagramKind.UnknownSession, _sessionId, PacketNumber: 0).Write(datagram);
+        var datagram = new byte[DatagramHeader.EncodedSize];
+        new DatagramHeader(DatagramKind.UnknownSession, _interruptedSessionId, PacketNumber: 0).Write(datagram);
         DatagramHeader.WriteCrc(datagram);
         return datagram;
     }

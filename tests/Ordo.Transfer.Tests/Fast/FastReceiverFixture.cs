@@ -12,20 +12,25 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>A receiver on a free port of this machine, with its thread.</summary>
 internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
 {
-    private readonly UdpPort _udpPort;
+    private readonly UdpSocket _udpPort;
     private readonly FileReceiver _receiver;
-    private readonly Thread _thread;
+    private readonly Thread _receiverThread;
 
     public FastReceiverFixture(
         string directory,
-        TransferKey? key = null,
+        PreSharedKey? key = null,
         int port = 0,
         InboxOptions? inboxOptions = null,
         FastReceiverOptions? options = null
     )
     {
-        _udpPort = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, port));
-        var inbox = Inbox.Open((inboxOptions ?? new InboxOptions(directory)) with { Directory = directory });
+        _udpPort = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, port));
+        var inbox = Inbox.OpenAndRemoveStaleFiles(
+            (inboxOptions ?? new InboxOptions(directory)) with
+            {
+                Directory = directory,
+            }
+        );
         var fastReceiver = new FastReceiver(
             _udpPort,
             inbox,
@@ -46,15 +51,15 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
             },
             fastReceiver
         );
-        _thread = new Thread(_receiver.Run);
-        _thread.Start();
+        _receiverThread = new Thread(_receiver.Run);
+        _receiverThread.Start();
     }
 
     public IPEndPoint LocalEndPoint => _udpPort.LocalEndPoint;
 
-    public System.Collections.Concurrent.ConcurrentQueue<string> Errors { get; } = new();
+    public System.Collections.Concurrent.ConcurrentQueue<string> ErrorLines { get; } = new();
 
-    public System.Collections.Concurrent.ConcurrentQueue<string> StoredNames { get; } = new();
+    public System.Collections.Concurrent.ConcurrentQueue<string> StoredFileNames { get; } = new();
 
     public System.Collections.Concurrent.ConcurrentQueue<(FileFailureKind Kind, string Name)> FailedFiles { get; } =
         new();
@@ -63,34 +68,34 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
 
     public void OnStopAndWaitSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     ) { }
 
-    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
-        StoredNames.Enqueue(name);
+    public void OnFileStored(PeerEndPoint from, string requestedName, string name, long size, bool isFastMode) =>
+        StoredFileNames.Enqueue(name);
 
-    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason)
+    public void OnFileFailed(FileFailureKind kind, PeerEndPoint from, string requestedName, long size, string reason)
     {
         FailedFiles.Enqueue((kind, requestedName));
         if (kind != FileFailureKind.Interrupted)
         {
-            Errors.Enqueue(kind.FormatMessage(from, requestedName, reason));
+            ErrorLines.Enqueue(kind.FormatMessage(from, requestedName, reason));
         }
     }
 
-    public void Warn(string line) => Errors.Enqueue(line);
+    public void Warn(string line) => ErrorLines.Enqueue(line);
 
     public void Dispose()
     {
-        if (!_thread.IsAlive)
+        if (!_receiverThread.IsAlive)
         {
             return;
         }
 
         _receiver.Stop();
-        _thread.Join();
+        _receiverThread.Join();
         _receiver.Dispose();
         _udpPort.Dispose();
     }

@@ -13,20 +13,20 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>What strangers can do to a receiver: nothing that others notice.</summary>
 public sealed class FastReceiverRobustnessTests : IDisposable
 {
-    private readonly RecordingUdpPort _udpPort = new();
+    private readonly RecordingUdpSocket _udpPort = new();
     private readonly TransferDirectories _directories = new();
     private readonly FastReceiver _receiver;
     private int _rejectionCount;
-    private int _storedCount;
+    private int _storedFileCount;
     private Instant _now = new(1_000_000);
 
     public FastReceiverRobustnessTests() =>
         _receiver = new FastReceiver(
             _udpPort,
-            Inbox.Open(new InboxOptions(_directories.Destination)),
+            Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_directories.DestinationDirectoryPath)),
             new FakeReceiverReporter(
                 () => Interlocked.Increment(ref _rejectionCount),
-                () => Interlocked.Increment(ref _storedCount)
+                () => Interlocked.Increment(ref _storedFileCount)
             ),
             new FastReceiverOptions()
         );
@@ -39,11 +39,11 @@ public sealed class FastReceiverRobustnessTests : IDisposable
                 [
                     1,
                     20,
-                    DatagramHeader.Size,
+                    DatagramHeader.EncodedSize,
                     100,
                     300,
-                    HandshakeRequest.MinSize - 1,
-                    HandshakeRequest.MinSize,
+                    HandshakeRequest.MinDatagramSize - 1,
+                    HandshakeRequest.MinDatagramSize,
                     1_232,
                     65_507,
                 ]
@@ -52,7 +52,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             foreach (var kind in Enum.GetValues<DatagramKind>())
             {
                 _udpPort.SentDatagrams.Clear();
-                DeliverDatagram(new Peer(7, 7), CreateHandshakeDatagram(size, kind, (ulong)size));
+                DeliverDatagram(new PeerEndPoint(7, 7), CreateHandshakeDatagram(size, kind, (ulong)size));
                 Assert.True(
                     _udpPort.SentDatagrams.Sum(sent => sent.Datagram.Length) <= size,
                     $"{kind} of {size} bytes"
@@ -64,23 +64,23 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     [Fact]
     public void Half_open_sessions_are_capped_and_expire()
     {
-        SendHandshakes(20_000);
-        Assert.Equal(HalfOpenSessions.MaxEntries, _receiver.SessionCount);
+        SendHandshakeFlood(20_000);
+        Assert.Equal(HalfOpenSessions.MaxEntries, _receiver.SessionCountIncludingHalfOpen);
         _now += TimeSpan.FromMinutes(1);
         _receiver.Tick(_now);
-        Assert.Equal(0, _receiver.SessionCount);
-        Assert.Equal(Instant.DistantFuture, _receiver.Deadline);
+        Assert.Equal(0, _receiver.SessionCountIncludingHalfOpen);
+        Assert.Equal(Instant.DistantFuture, _receiver.NextTickAt);
     }
 
     [Fact]
     public void Handshake_flood_does_not_lock_out_a_real_sender()
     {
         const int HandshakesPerRoundTrip = 15_000;
-        SendHandshakes(HandshakesPerRoundTrip);
-        var sessionId = OpenSession();
-        SendHandshakes(HandshakesPerRoundTrip);
+        SendHandshakeFlood(HandshakesPerRoundTrip);
+        var sessionId = HandshakeAndGetSessionId();
+        SendHandshakeFlood(HandshakesPerRoundTrip);
         _udpPort.SentDatagrams.Clear();
-        DeliverDatagram(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
+        DeliverDatagram(new PeerEndPoint(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
         _receiver.Tick(_now);
         Assert.True(DatagramHeader.TryRead(Assert.Single(_udpPort.SentDatagrams).Datagram, out var response));
         Assert.Equal(DatagramKind.Ack, response.Kind);
@@ -89,12 +89,12 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     [Fact]
     public void Repeated_handshake_gets_the_same_session_and_a_new_packet_number()
     {
-        var sessionId = OpenSession();
-        Assert.Equal(sessionId, OpenSession());
-        DeliverDatagram(new Peer(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
+        var sessionId = HandshakeAndGetSessionId();
+        Assert.Equal(sessionId, HandshakeAndGetSessionId());
+        DeliverDatagram(new PeerEndPoint(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
         _receiver.Tick(_now);
-        Assert.Equal(sessionId, OpenSession());
-        Assert.Equal(1, _receiver.SessionCount);
+        Assert.Equal(sessionId, HandshakeAndGetSessionId());
+        Assert.Equal(1, _receiver.SessionCountIncludingHalfOpen);
         Assert.Equal(
             [0UL, 1UL, 2UL, 3UL],
             _udpPort.SentDatagrams.Select(sent =>
@@ -106,20 +106,20 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     [Fact]
     public void Frees_the_memory_of_an_ended_session_without_further_traffic()
     {
-        var initialMemory = _receiver.AvailableMemory;
-        DeliverDatagram(new Peer(7, 7), CreateDataDatagram(OpenSession(), 0, 0, 0));
-        Assert.InRange(_receiver.AvailableMemory, 0, initialMemory - 1);
-        while (_receiver.AvailableMemory < initialMemory)
+        var initialMemory = _receiver.UnreservedWindowBytes;
+        DeliverDatagram(new PeerEndPoint(7, 7), CreateDataDatagram(HandshakeAndGetSessionId(), 0, 0, 0));
+        Assert.InRange(_receiver.UnreservedWindowBytes, 0, initialMemory - 1);
+        while (_receiver.UnreservedWindowBytes < initialMemory)
         {
-            Assert.NotEqual(Instant.DistantFuture, _receiver.Deadline);
-            _now = Instant.Max(_now, _receiver.Deadline);
+            Assert.NotEqual(Instant.DistantFuture, _receiver.NextTickAt);
+            _now = Instant.Max(_now, _receiver.NextTickAt);
             _receiver.Tick(_now);
             Thread.Yield();
         }
 
         _now += TimeSpan.FromSeconds(5);
         _receiver.Tick(_now);
-        Assert.Equal(Instant.DistantFuture, _receiver.Deadline);
+        Assert.Equal(Instant.DistantFuture, _receiver.NextTickAt);
     }
 
     [Fact]
@@ -130,19 +130,19 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         var isReported = false;
         var receiver = new FastReceiver(
             _udpPort,
-            Inbox.Open(new InboxOptions(_directories.Destination)),
+            Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_directories.DestinationDirectoryPath)),
             new FakeReceiverReporter(() => isReported = true, BlockWorker),
             new FastReceiverOptions { ShutdownTimeout = TimeSpan.FromMilliseconds(20) }
         );
         receiver.HandleDatagram(
             _now,
-            new Peer(7, 7),
-            CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1)
+            new PeerEndPoint(7, 7),
+            CreateHandshakeDatagram(HandshakeRequest.MinDatagramSize, DatagramKind.Handshake, 1)
         );
         Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
         receiver.HandleDatagram(
             _now,
-            new Peer(7, 7),
+            new PeerEndPoint(7, 7),
             CreateDataDatagram(header.SessionId, 0, 0, 0, CreateEmptyFileRecords())
         );
         receiver.Tick(_now);
@@ -178,14 +178,17 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             long.MaxValue,
             ulong.MaxValue,
         ];
-        var sessionId = OpenSession();
+        var sessionId = HandshakeAndGetSessionId();
         foreach (var packetNumber in boundaryValues)
         {
             foreach (var leastUnacked in boundaryValues)
             {
                 foreach (var offset in boundaryValues)
                 {
-                    DeliverDatagram(new Peer(7, 7), CreateDataDatagram(sessionId, packetNumber, leastUnacked, offset));
+                    DeliverDatagram(
+                        new PeerEndPoint(7, 7),
+                        CreateDataDatagram(sessionId, packetNumber, leastUnacked, offset)
+                    );
                     _now += TimeSpan.FromMilliseconds(1);
                     _receiver.Tick(_now);
                 }
@@ -196,13 +199,13 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     [Fact]
     public void Many_accepted_handshakes_do_not_exceed_the_memory_limit()
     {
-        var sessionIds = Enumerable.Range(0, 200).Select(i => OpenSession((ushort)(i + 1))).ToList();
+        var sessionIds = Enumerable.Range(0, 200).Select(i => HandshakeAndGetSessionId((ushort)(i + 1))).ToList();
         foreach (var (i, sessionId) in sessionIds.Index())
         {
-            DeliverDatagram(new Peer(7, (ushort)(i + 1)), CreateDataDatagram(sessionId, 0, 0, 0));
+            DeliverDatagram(new PeerEndPoint(7, (ushort)(i + 1)), CreateDataDatagram(sessionId, 0, 0, 0));
         }
 
-        Assert.InRange(_receiver.AvailableMemory, 0, new FastReceiverOptions().MemoryLimit);
+        Assert.InRange(_receiver.UnreservedWindowBytes, 0, new FastReceiverOptions().TotalReceiveWindowBytes);
     }
 
     [Fact]
@@ -211,8 +214,8 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         for (ushort port = 1; port < 1000; port++)
         {
             DeliverDatagram(
-                new Peer(7, port),
-                CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, 1)
+                new PeerEndPoint(7, port),
+                CreateHandshakeDatagram(HandshakeRequest.MinDatagramSize, DatagramKind.Handshake, 1)
             );
             Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
             if (header.Kind == DatagramKind.Reject)
@@ -220,7 +223,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
                 break;
             }
 
-            DeliverDatagram(new Peer(7, port), CreateDataDatagram(header.SessionId, 0, 0, 0));
+            DeliverDatagram(new PeerEndPoint(7, port), CreateDataDatagram(header.SessionId, 0, 0, 0));
         }
 
         Assert.Equal(new FastReceiverOptions().MaxSessionsByMemory, _receiver.EstablishedSessionCount);
@@ -229,11 +232,11 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     [Fact]
     public void Unacknowledged_replies_are_bounded()
     {
-        var sessionId = OpenSession();
+        var sessionId = HandshakeAndGetSessionId();
         var invalidOffers = new ByteWriter();
         var body = new ByteWriter();
         new FileOffer(0, "", 1, 0).Write(body);
-        Span<byte> header = stackalloc byte[RecordHeader.Size];
+        Span<byte> header = stackalloc byte[RecordHeader.EncodedSize];
         new RecordHeader(RecordKind.OfferFile, body.Length).Write(header);
         while (invalidOffers.Length < 1_000)
         {
@@ -245,7 +248,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         for (ulong packetNumber = 0; packetNumber < 2_000; packetNumber++)
         {
             DeliverDatagram(
-                new Peer(7, 7),
+                new PeerEndPoint(7, 7),
                 CreateDataDatagram(sessionId, packetNumber, packetNumber, (ulong)sentBytes, invalidOffers.ToArray())
             );
             sentBytes += invalidOffers.Length;
@@ -255,7 +258,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
         _now += TimeSpan.FromMinutes(1);
         _receiver.Tick(_now);
-        Assert.Equal(0, _receiver.SessionCount);
+        Assert.Equal(0, _receiver.SessionCountIncludingHalfOpen);
         Assert.InRange(_rejectionCount, 1, 1_100);
     }
 
@@ -269,8 +272,8 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             var port = (ushort)(1 + random.Next(8));
             SendInRandomChunks(
                 port,
-                OpenSession(port, nonce: 100 + round),
-                generator.GenerateStream(random.Next(8)),
+                HandshakeAndGetSessionId(port, nonce: 100 + round),
+                generator.GenerateRecordStream(random.Next(8)),
                 random
             );
             _now += random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(1));
@@ -279,26 +282,32 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
         _now += TimeSpan.FromMinutes(1);
         _receiver.Tick(_now);
-        Assert.Equal(0, _receiver.SessionCount);
+        Assert.Equal(0, _receiver.SessionCountIncludingHalfOpen);
         _receiver.Dispose();
         Assert.True(
-            _storedCount > 0 && _rejectionCount > 0,
-            $"{_storedCount} files were stored and {_rejectionCount} refused: it goes no deeper."
+            _storedFileCount > 0 && _rejectionCount > 0,
+            $"{_storedFileCount} files were stored and {_rejectionCount} refused: it goes no deeper."
         );
         Assert.Equal(
             ["here", "there"],
             Directory
-                .EnumerateFileSystemEntries(Path.GetDirectoryName(_directories.Destination)!)
+                .EnumerateFileSystemEntries(Path.GetDirectoryName(_directories.DestinationDirectoryPath)!)
                 .Select(Path.GetFileName)
                 .Order(StringComparer.Ordinal)
         );
-        foreach (var path in Directory.EnumerateFiles(_directories.Destination, "*", SearchOption.AllDirectories))
+        foreach (
+            var path in Directory.EnumerateFiles(
+                _directories.DestinationDirectoryPath,
+                "*",
+                SearchOption.AllDirectories
+            )
+        )
         {
-            var name = Path.GetRelativePath(_directories.Destination, path);
+            var name = Path.GetRelativePath(_directories.DestinationDirectoryPath, path);
             Assert.True(
                 name.EndsWith(".ordo-part", StringComparison.Ordinal)
                     ? new FileInfo(path).Length < FileOffer.MinResumableSize * 2
-                    : Array.Exists(RandomRecordGenerator.FileNames, knownName =>
+                    : Array.Exists(RandomRecordGenerator.CandidateFileNames, knownName =>
                         name == knownName || name.StartsWith($"{knownName}.", StringComparison.Ordinal)
                     ),
                 name
@@ -310,7 +319,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     public void Random_datagrams_create_no_files()
     {
         var random = new SeededRandom((ulong)TestSeed.Get());
-        var sessionId = OpenSession();
+        var sessionId = HandshakeAndGetSessionId();
         for (var i = 0; i < 20_000; i++)
         {
             var datagram = new byte[random.Next(300)];
@@ -319,7 +328,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
                 datagram[index] = (byte)random.NextUInt64();
             }
 
-            if (datagram.Length >= DatagramHeader.Size)
+            if (datagram.Length >= DatagramHeader.EncodedSize)
             {
                 // Half of them say that they belong to the session, and have the checksum that shows them undamaged.
                 new DatagramHeader(
@@ -330,12 +339,12 @@ public sealed class FastReceiverRobustnessTests : IDisposable
                 DatagramHeader.WriteCrc(datagram);
             }
 
-            DeliverDatagram(new Peer(7, 7), datagram);
+            DeliverDatagram(new PeerEndPoint(7, 7), datagram);
             _receiver.Tick(_now);
         }
 
         _receiver.Dispose();
-        Assert.Empty(Directory.GetFileSystemEntries(_directories.Destination));
+        Assert.Empty(Directory.GetFileSystemEntries(_directories.DestinationDirectoryPath));
     }
 
     /// <summary>
@@ -356,7 +365,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             var leastUnacked = random.NextBool(0.95) ? 0 : (ulong)random.Next(packetNumber + 10);
             var offset = random.NextBool(0.98) ? (ulong)chunkOffset : random.NextUInt64() >> random.Next(64);
             DeliverDatagram(
-                new Peer(7, port),
+                new PeerEndPoint(7, port),
                 CreateDataDatagram(
                     sessionId,
                     (ulong)(random.NextBool(0.95) ? packetNumber : random.Next(packetNumber + 100)),
@@ -376,17 +385,22 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
         void IReceiverReporter.OnStopAndWaitSessionEvent(
             StopAndWaitSessionEvent sessionEvent,
-            Peer from,
+            PeerEndPoint from,
             StopAndWaitStartMessage start,
             long received
         ) { }
 
-        void IReceiverReporter.OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
-            onStored?.Invoke();
+        void IReceiverReporter.OnFileStored(
+            PeerEndPoint from,
+            string requestedName,
+            string name,
+            long size,
+            bool isFastMode
+        ) => onStored?.Invoke();
 
         void IReceiverReporter.OnFileFailed(
             FileFailureKind kind,
-            Peer from,
+            PeerEndPoint from,
             string requestedName,
             long size,
             string reason
@@ -436,31 +450,31 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         body.WriteVarUInt64(0);
         body.WriteVarUInt64(offset);
         body.WriteBytes(chunk);
-        var datagram = new byte[DatagramHeader.Size + body.Length];
+        var datagram = new byte[DatagramHeader.EncodedSize + body.Length];
         new DatagramHeader(DatagramKind.Data, sessionId, packetNumber).Write(datagram);
-        body.WrittenSpan.CopyTo(datagram.AsSpan(DatagramHeader.Size));
+        body.WrittenSpan.CopyTo(datagram.AsSpan(DatagramHeader.EncodedSize));
         DatagramHeader.WriteCrc(datagram);
         return datagram;
     }
 
-    private ulong OpenSession(ushort port = 7, ulong nonce = 1)
+    private ulong HandshakeAndGetSessionId(ushort port = 7, ulong nonce = 1)
     {
         DeliverDatagram(
-            new Peer(7, port),
-            CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, nonce)
+            new PeerEndPoint(7, port),
+            CreateHandshakeDatagram(HandshakeRequest.MinDatagramSize, DatagramKind.Handshake, nonce)
         );
         Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
         Assert.Equal(DatagramKind.Accept, header.Kind);
         return header.SessionId;
     }
 
-    private void SendHandshakes(int count)
+    private void SendHandshakeFlood(int count)
     {
         for (var i = 0; i < count; i++)
         {
             DeliverDatagram(
-                new Peer(8, (ushort)i),
-                CreateHandshakeDatagram(HandshakeRequest.MinSize, DatagramKind.Handshake, (ulong)i)
+                new PeerEndPoint(8, (ushort)i),
+                CreateHandshakeDatagram(HandshakeRequest.MinDatagramSize, DatagramKind.Handshake, (ulong)i)
             );
         }
     }
@@ -480,12 +494,12 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
         void AddRecord(RecordKind kind, ReadOnlySpan<byte> recordBody)
         {
-            Span<byte> header = stackalloc byte[RecordHeader.Size];
+            Span<byte> header = stackalloc byte[RecordHeader.EncodedSize];
             new RecordHeader(kind, recordBody.Length).Write(header);
             records.WriteBytes(header);
             records.WriteBytes(recordBody);
         }
     }
 
-    private void DeliverDatagram(Peer from, byte[] datagram) => _receiver.HandleDatagram(_now, from, datagram);
+    private void DeliverDatagram(PeerEndPoint from, byte[] datagram) => _receiver.HandleDatagram(_now, from, datagram);
 }

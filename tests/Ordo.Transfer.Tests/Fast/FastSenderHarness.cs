@@ -9,53 +9,55 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>A sender on a port of its own. What it tells of its progress can be waited for.</summary>
 internal sealed class FastSenderHarness : ISenderReporter, IDisposable
 {
-    private readonly CancellationTokenSource _cancellation = new();
-    private readonly UdpPort _udpPort = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+    private readonly CancellationTokenSource _stopTokenSource = new();
+    private readonly UdpSocket _udpPort = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
     private readonly FastSendLoop _sendLoop;
-    private readonly bool _stopAtThreshold;
-    private readonly TaskCompletionSource _thresholdReached = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly bool _stopsAtProgressThreshold;
+    private readonly TaskCompletionSource _progressThresholdSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
 
     public FastSenderHarness(
         IPEndPoint to,
         IReadOnlyList<SendItem> items,
-        TransferKey? key = null,
+        PreSharedKey? key = null,
         TimeSpan? idleTimeout = null,
         long progressThresholdBytes = 1,
         bool stopAtThreshold = false
     )
     {
-        (ProgressThresholdBytes, _stopAtThreshold) = (progressThresholdBytes, stopAtThreshold);
+        (ProgressThresholdBytes, _stopsAtProgressThreshold) = (progressThresholdBytes, stopAtThreshold);
         var options = new FastSendOptions(to.ToString())
         {
             EncryptionKey = key,
-            IdleTimeout = idleTimeout ?? FastSendOptions.DefaultIdleTimeout,
+            ReceiverSilenceTimeout = idleTimeout ?? FastSendOptions.DefaultReceiverSilenceTimeout,
         };
-        _sendLoop = new FastSendLoop(_udpPort, to.ToPeer(), items, options, this);
+        _sendLoop = new FastSendLoop(_udpPort, to.ToPeerEndPoint(), items, options, this);
     }
 
     /// <summary>After how many acknowledged bytes it counts as under way.</summary>
     public long ProgressThresholdBytes { get; }
 
     /// <summary>Ends when it is.</summary>
-    public Task ProgressThresholdReached => _thresholdReached.Task;
+    public Task ProgressThresholdReachedTask => _progressThresholdSignal.Task;
 
-    public SendResults Results => _sendLoop.Results;
+    public FileSendStatusTracker PerFileSendResults => _sendLoop.Results;
 
     public FastSendStatistics Statistics => _sendLoop.Statistics;
 
-    public static SendResults Run(IPEndPoint to, params SendItem[] items)
+    public static FileSendStatusTracker Run(IPEndPoint to, params SendItem[] items)
     {
         using var sender = new FastSenderHarness(to, items);
         sender.Run();
-        return sender.Results;
+        return sender.PerFileSendResults;
     }
 
-    public void Run() => _sendLoop.Run(_cancellation.Token);
+    public void Run() => _sendLoop.Run(_stopTokenSource.Token);
 
     public Task RunAsync() =>
         Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
-    public void Stop() => _cancellation.Cancel();
+    public void Stop() => _stopTokenSource.Cancel();
 
     public void WriteStopAndWaitStatusLine(string line) { }
 
@@ -63,17 +65,17 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
     {
         if (ackedBytes >= ProgressThresholdBytes)
         {
-            _thresholdReached.TrySetResult();
-            if (_stopAtThreshold)
+            _progressThresholdSignal.TrySetResult();
+            if (_stopsAtProgressThreshold)
             {
-                _cancellation.Cancel();
+                _stopTokenSource.Cancel();
             }
         }
     }
 
     public void Dispose()
     {
-        _cancellation.Dispose();
+        _stopTokenSource.Dispose();
         _udpPort.Dispose();
     }
 }

@@ -22,10 +22,10 @@ public sealed class FastTransferTests
     public void File_arrives_intact(int size)
     {
         using var directories = new TransferDirectories();
-        using var receiver = new FastReceiverFixture(directories.Destination);
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
         var results = FastSenderHarness.Run(
             receiver.LocalEndPoint,
-            new SendItem(directories.CreateRandomFile("file", size), "file")
+            new SendItem(directories.CreateRandomSourceFile("file", size), "file")
         );
         Assert.Equal("file", results.GetStoredName(0));
         directories.AssertSameContent("file", "file");
@@ -37,7 +37,7 @@ public sealed class FastTransferTests
     public void File_arrives_intact_despite_loss_delay_duplication_and_reordering(double loss, int roundTripMs)
     {
         using var directories = new TransferDirectories();
-        using var receiver = new FastReceiverFixture(directories.Destination);
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
         using var relay = new RelayThread(
             new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.LocalEndPoint)
             {
@@ -49,7 +49,7 @@ public sealed class FastTransferTests
         );
         FastSenderHarness.Run(
             relay.LocalEndPoint,
-            new SendItem(directories.CreateRandomFile("file", 5_000_000), "file")
+            new SendItem(directories.CreateRandomSourceFile("file", 5_000_000), "file")
         );
         directories.AssertSameContent("file", "file");
         Assert.True(relay.DroppedCount > 0);
@@ -59,10 +59,10 @@ public sealed class FastTransferTests
     public void Many_small_files_in_folders_arrive_in_one_session()
     {
         using var directories = new TransferDirectories();
-        using var receiver = new FastReceiverFixture(directories.Destination);
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
         var items = Enumerable
             .Range(0, 300)
-            .Select(i => new SendItem(directories.CreateRandomFile($"a/{i % 7}/{i}", i * 37), $"a/{i % 7}/{i}"))
+            .Select(i => new SendItem(directories.CreateRandomSourceFile($"a/{i % 7}/{i}", i * 37), $"a/{i % 7}/{i}"))
             .ToArray();
         var results = FastSenderHarness.Run(receiver.LocalEndPoint, items);
         Assert.All(items.Index(), item =>
@@ -76,14 +76,14 @@ public sealed class FastTransferTests
     public void Does_not_overwrite_an_existing_file()
     {
         using var directories = new TransferDirectories();
-        using var receiver = new FastReceiverFixture(directories.Destination);
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
         FastSenderHarness.Run(
             receiver.LocalEndPoint,
-            new SendItem(directories.CreateRandomFile("first", 10_000), "name")
+            new SendItem(directories.CreateRandomSourceFile("first", 10_000), "name")
         );
         var results = FastSenderHarness.Run(
             receiver.LocalEndPoint,
-            new SendItem(directories.CreateRandomFile("second", 10_000), "name")
+            new SendItem(directories.CreateRandomSourceFile("second", 10_000), "name")
         );
         Assert.Equal("name.1", results.GetStoredName(0));
         directories.AssertSameContent("first", "name");
@@ -100,8 +100,8 @@ public sealed class FastTransferTests
     public void Rejects_an_unsafe_path_and_stores_the_other_files(string name)
     {
         using var directories = new TransferDirectories();
-        using var receiver = new FastReceiverFixture(directories.Destination);
-        var path = directories.CreateRandomFile("file", 100);
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
+        var path = directories.CreateRandomSourceFile("file", 100);
         var results = FastSenderHarness.Run(
             receiver.LocalEndPoint,
             new SendItem(path, name),
@@ -109,7 +109,10 @@ public sealed class FastTransferTests
         );
         Assert.Contains("refuses", results.GetError(0), StringComparison.Ordinal);
         directories.AssertSameContent("file", "good");
-        Assert.Equal(["good"], Directory.GetFileSystemEntries(directories.Destination).Select(Path.GetFileName));
+        Assert.Equal(
+            ["good"],
+            Directory.GetFileSystemEntries(directories.DestinationDirectoryPath).Select(Path.GetFileName)
+        );
     }
 
     [Fact]
@@ -117,13 +120,13 @@ public sealed class FastTransferTests
     {
         using var directories = new TransferDirectories();
         using var receiver = new FastReceiverFixture(
-            directories.Destination,
+            directories.DestinationDirectoryPath,
             inboxOptions: new InboxOptions("") { MaxFileSize = 999 }
         );
         var results = FastSenderHarness.Run(
             receiver.LocalEndPoint,
-            new SendItem(directories.CreateRandomFile("large", 1_000), "large"),
-            new SendItem(directories.CreateRandomFile("small", 999), "small")
+            new SendItem(directories.CreateRandomSourceFile("large", 1_000), "large"),
+            new SendItem(directories.CreateRandomSourceFile("small", 999), "small")
         );
         Assert.Contains("999", results.GetError(0), StringComparison.Ordinal);
         Assert.Equal("small", results.GetStoredName(1));
@@ -133,15 +136,15 @@ public sealed class FastTransferTests
     public void Restarted_sender_resumes_the_transfer()
     {
         using var directories = new TransferDirectories();
-        using var receiver = new FastReceiverFixture(directories.Destination);
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
         using var relay = new RelayThread(
             new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.LocalEndPoint)
             {
-                BytesPerSecond = ThrottledBytesPerSecond,
+                RateLimitBytesPerSecond = ThrottledBytesPerSecond,
                 MaxQueueDelay = TimeSpan.FromSeconds(2),
             }
         );
-        SendItem[] items = [new SendItem(directories.CreateRandomFile("file", 24_000_000), "file")];
+        SendItem[] items = [new SendItem(directories.CreateRandomSourceFile("file", 24_000_000), "file")];
         using (
             var first = new FastSenderHarness(
                 relay.LocalEndPoint,
@@ -158,7 +161,10 @@ public sealed class FastTransferTests
         second.Run();
         directories.AssertSameContent("file", "file");
         Assert.InRange(second.Statistics.DeliveredBytes, 1, 23_000_000);
-        Assert.Equal(["file"], Directory.GetFileSystemEntries(directories.Destination).Select(Path.GetFileName));
+        Assert.Equal(
+            ["file"],
+            Directory.GetFileSystemEntries(directories.DestinationDirectoryPath).Select(Path.GetFileName)
+        );
     }
 
     [Theory]
@@ -167,28 +173,28 @@ public sealed class FastTransferTests
     public async Task Transfer_completes_after_the_receiver_restarts(bool useKey)
     {
         using var directories = new TransferDirectories();
-        var key = useKey ? new TransferKey("a key of thirty-two bytes, or so"u8.ToArray()) : null;
-        var first = new FastReceiverFixture(directories.Destination, key, FreePorts.AllocateUdp());
+        var key = useKey ? new PreSharedKey("a key of thirty-two bytes, or so"u8.ToArray()) : null;
+        var first = new FastReceiverFixture(directories.DestinationDirectoryPath, key, TestPortAllocator.AllocateUdp());
         var port = first.LocalEndPoint.Port;
         using var relay = new RelayThread(
             new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), first.LocalEndPoint)
             {
-                BytesPerSecond = ThrottledBytesPerSecond,
+                RateLimitBytesPerSecond = ThrottledBytesPerSecond,
             }
         );
         using var sender = new FastSenderHarness(
             relay.LocalEndPoint,
             [
-                new SendItem(directories.CreateRandomFile("file", 8_000_000), "file"),
-                new SendItem(directories.CreateRandomFile("next", 1_000), "next"),
+                new SendItem(directories.CreateRandomSourceFile("file", 8_000_000), "file"),
+                new SendItem(directories.CreateRandomSourceFile("next", 1_000), "next"),
             ],
             key,
             progressThresholdBytes: 3_000_000
         );
         var sendTask = sender.RunAsync();
-        await sender.ProgressThresholdReached.WaitAsync(TestContext.Current.CancellationToken);
+        await sender.ProgressThresholdReachedTask.WaitAsync(TestContext.Current.CancellationToken);
         first.Dispose();
-        using var second = new FastReceiverFixture(directories.Destination, key, port);
+        using var second = new FastReceiverFixture(directories.DestinationDirectoryPath, key, port);
         await sendTask.WaitAsync(TestContext.Current.CancellationToken);
         directories.AssertSameContent("file", "file");
         directories.AssertSameContent("next", "next");
@@ -198,12 +204,12 @@ public sealed class FastTransferTests
     public void Discards_a_partial_file_whose_content_does_not_match()
     {
         using var directories = new TransferDirectories();
-        SendItem[] items = [new SendItem(directories.CreateRandomFile("file", 3_000_000), "file")];
-        using var receiver = new FastReceiverFixture(directories.Destination);
-        var inbox = Inbox.Open(new InboxOptions(directories.Destination));
+        SendItem[] items = [new SendItem(directories.CreateRandomSourceFile("file", 3_000_000), "file")];
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
+        var inbox = Inbox.OpenAndRemoveStaleFiles(new InboxOptions(directories.DestinationDirectoryPath));
         var modified = new DateTimeOffset(File.GetLastWriteTimeUtc(items[0].LocalPath)).ToUnixTimeMilliseconds();
         var identity = IncomingFile.ComputeIdentityHash(new("file", 3_000_000, modified));
-        File.WriteAllBytes(inbox.GetPartialPath("file", identity), new byte[2_000_000]);
+        File.WriteAllBytes(inbox.GetPartialFilePath("file", identity), new byte[2_000_000]);
         FastSenderHarness.Run(receiver.LocalEndPoint, items);
         directories.AssertSameContent("file", "file");
     }
@@ -212,14 +218,14 @@ public sealed class FastTransferTests
     public async Task Transfer_succeeds_only_with_matching_keys()
     {
         using var directories = new TransferDirectories();
-        var key = new TransferKey("a key of thirty-two bytes, or so"u8.ToArray());
-        using var receiver = new FastReceiverFixture(directories.Destination, key);
-        SendItem[] items = [new SendItem(directories.CreateRandomFile("file", 3_000_000), "file")];
+        var key = new PreSharedKey("a key of thirty-two bytes, or so"u8.ToArray());
+        using var receiver = new FastReceiverFixture(directories.DestinationDirectoryPath, key);
+        SendItem[] items = [new SendItem(directories.CreateRandomSourceFile("file", 3_000_000), "file")];
         using (
             var matchingKeySender = new FastSenderHarness(
                 receiver.LocalEndPoint,
                 items,
-                new TransferKey("a key of thirty-two bytes, or so"u8.ToArray())
+                new PreSharedKey("a key of thirty-two bytes, or so"u8.ToArray())
             )
         )
         {
@@ -236,9 +242,9 @@ public sealed class FastTransferTests
         using var wrongKeySender = new FastSenderHarness(
             receiver.LocalEndPoint,
             items,
-            new TransferKey("another key of thirty-two bytes."u8.ToArray())
+            new PreSharedKey("another key of thirty-two bytes."u8.ToArray())
         );
-        using var keylessReceiver = new FastReceiverFixture(directories.Destination);
+        using var keylessReceiver = new FastReceiverFixture(directories.DestinationDirectoryPath);
         using var unexpectedKeySender = new FastSenderHarness(keylessReceiver.LocalEndPoint, items, key);
         Task[] rejectedSends = [wrongKeySender.RunAsync(), unexpectedKeySender.RunAsync()];
         foreach (var sendTask in rejectedSends)
@@ -257,7 +263,7 @@ public sealed class FastTransferTests
         using var directories = new TransferDirectories();
         using var sender = new FastSenderHarness(
             new IPEndPoint(IPAddress.Loopback, 9),
-            [new SendItem(directories.CreateRandomFile("file", 10), "file")],
+            [new SendItem(directories.CreateRandomSourceFile("file", 10), "file")],
             idleTimeout: TimeSpan.FromMilliseconds(400)
         );
         Assert.Contains(

@@ -19,45 +19,49 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
     /// <summary>How long anything may take: the machine does much else.</summary>
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly StreamRingBuffer _buffer = new(1 << 20);
-    private readonly BlockingCollection<FileReply> _replies = [];
+    private readonly StreamRingBuffer _recordStreamBuffer = new(1 << 20);
+    private readonly BlockingCollection<FileReply> _repliesFromWorker = [];
     private readonly IncomingFileWorker _worker;
-    private readonly Thread _thread;
+    private readonly Thread _workerThread;
 
     public IncomingFileWorkerHarness(Inbox inbox, PartialFileLocks? locks = null)
     {
         _worker = new IncomingFileWorker(
-            new Peer(7, 7),
-            _buffer,
+            new PeerEndPoint(7, 7),
+            _recordStreamBuffer,
             inbox,
             locks ?? new PartialFileLocks(),
             this,
-            _replies.Add
+            _repliesFromWorker.Add
         );
-        RecordWriter = new RecordWriter(_buffer, () => { });
-        _thread = new Thread(_worker.Run);
-        _thread.Start();
+        RecordWriter = new RecordWriter(_recordStreamBuffer, () => { });
+        _workerThread = new Thread(_worker.Run);
+        _workerThread.Start();
     }
 
     public RecordWriter RecordWriter { get; }
 
-    public ConcurrentQueue<string> Errors { get; } = new();
+    public ConcurrentQueue<string> ErrorLines { get; } = new();
 
     /// <summary>Is called when a file is stored.</summary>
     public Action FileStoredCallback { get; init; } = () => { };
 
-    public bool IsFaulted => _worker.IsFaulted;
+    public bool IsWorkerFaulted => _worker.IsFaulted;
 
     public static byte[] ComputeDigest(byte[] content) => SHA256.HashData(content);
 
     /// <summary>The next thing that the receiver says.</summary>
     public FileReply ReadReply() =>
-        _replies.TryTake(out var reply, (int)WaitTimeout.TotalMilliseconds, TestContext.Current.CancellationToken)
+        _repliesFromWorker.TryTake(
+            out var reply,
+            (int)WaitTimeout.TotalMilliseconds,
+            TestContext.Current.CancellationToken
+        )
             ? reply
             : throw new TimeoutException("The receiver says nothing.");
 
     /// <summary>Sends a file after its offer.</summary>
-    public void SendFile(int fileIndex, byte[] content)
+    public void WriteFileContentRecords(int fileIndex, byte[] content)
     {
         RecordWriter.Write(new BeginFileRecord(fileIndex, StartOffset: 0));
         RecordWriter.WriteContent(content);
@@ -65,34 +69,34 @@ internal sealed class IncomingFileWorkerHarness : IReceiverReporter, IDisposable
     }
 
     /// <summary>Waits until it has ended by itself.</summary>
-    public void WaitForExit() => Assert.True(_thread.Join(WaitTimeout), "It does not end.");
+    public void WaitForWorkerExit() => Assert.True(_workerThread.Join(WaitTimeout), "It does not end.");
 
     public void OnReady() { }
 
     public void OnStopAndWaitSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     ) { }
 
-    public void OnFileStored(Peer from, string requestedName, string name, long size, bool isFastMode) =>
+    public void OnFileStored(PeerEndPoint from, string requestedName, string name, long size, bool isFastMode) =>
         FileStoredCallback();
 
-    public void OnFileFailed(FileFailureKind kind, Peer from, string requestedName, long size, string reason)
+    public void OnFileFailed(FileFailureKind kind, PeerEndPoint from, string requestedName, long size, string reason)
     {
         if (kind != FileFailureKind.Interrupted)
         {
-            Errors.Enqueue(kind.FormatMessage(from, requestedName, reason));
+            ErrorLines.Enqueue(kind.FormatMessage(from, requestedName, reason));
         }
     }
 
-    public void Warn(string line) => Errors.Enqueue(line);
+    public void Warn(string line) => ErrorLines.Enqueue(line);
 
     public void Dispose()
     {
-        _buffer.Close();
-        _thread.Join();
-        _replies.Dispose();
+        _recordStreamBuffer.Close();
+        _workerThread.Join();
+        _repliesFromWorker.Dispose();
     }
 }

@@ -10,15 +10,15 @@ public sealed class IncomingFileWorkerTests : IDisposable
 {
     private static readonly byte[] FileContent = [.. Enumerable.Range(0, 100).Select(i => (byte)i)];
 
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public void Reserves_disk_space_only_for_the_remaining_bytes()
     {
         var inbox = OpenInbox();
-        using var file = IncomingFile.TryCreate(
+        using var file = IncomingFile.TryCreateAndReserveSpace(
             inbox,
             new PartialFileLocks(),
             new FileOffer(0, "a", 100, 0),
@@ -40,10 +40,17 @@ public sealed class IncomingFileWorkerTests : IDisposable
         var inbox = OpenInbox();
         var offer = new FileOffer(0, "a", 2 * FileOffer.MinResumableSize, 0);
         File.WriteAllBytes(
-            inbox.GetPartialPath("a", IncomingFile.ComputeIdentityHash(new FileIdentity("a", offer.Size, 0))),
+            inbox.GetPartialFilePath("a", IncomingFile.ComputeIdentityHash(new FileIdentity("a", offer.Size, 0))),
             new byte[1_000]
         );
-        using var file = IncomingFile.TryCreate(inbox, new PartialFileLocks(), offer, () => false, out _, out _)!;
+        using var file = IncomingFile.TryCreateAndReserveSpace(
+            inbox,
+            new PartialFileLocks(),
+            offer,
+            () => false,
+            out _,
+            out _
+        )!;
         file.LoadAndHashPartialFile();
         Assert.Equal(1_000, file.ResumeOffset);
         Assert.Equal(offer.Size - 1_000, inbox.DiskSpaceTracker.ReservedBytes);
@@ -54,26 +61,26 @@ public sealed class IncomingFileWorkerTests : IDisposable
     [Fact]
     public void Rejects_an_unusable_path_before_its_content_and_continues()
     {
-        File.WriteAllText(_directory["docs"], "a file");
+        File.WriteAllText(_tempFolder["docs"], "a file");
         using var session = new IncomingFileWorkerHarness(OpenInbox());
         session.RecordWriter.Write(new FileOffer(0, "docs/a", FileContent.Length, 0));
         session.RecordWriter.Write(new BeginFileRecord(0, StartOffset: 0));
         Assert.Equal(FileReplyKind.Rejected, session.ReadReply().Kind);
         session.RecordWriter.Write(new FileOffer(1, "b/c", FileContent.Length, 0));
-        session.SendFile(1, FileContent);
+        session.WriteFileContentRecords(1, FileContent);
         Assert.Equal(FileReplyKind.Stored, session.ReadReply().Kind);
-        Assert.Equal(["b", "docs"], _directory.FileAndFolderNames);
+        Assert.Equal(["b", "docs"], _tempFolder.FileAndFolderNames);
     }
 
     [Fact]
     public void Rejection_does_not_reveal_the_inbox_path_to_the_sender()
     {
-        var inbox = Inbox.Open(new InboxOptions(_directory["gone"]));
-        Directory.Delete(_directory["gone"]);
+        var inbox = Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_tempFolder["gone"]));
+        Directory.Delete(_tempFolder["gone"]);
         using var session = new IncomingFileWorkerHarness(inbox);
         session.RecordWriter.Write(new FileOffer(0, "a", FileContent.Length, 0));
         Assert.Equal("its directory is not there", session.ReadReply().NameSuffixOrReason);
-        Assert.Contains(session.Errors, line => line.Contains("not there any more", StringComparison.Ordinal));
+        Assert.Contains(session.ErrorLines, line => line.Contains("not there any more", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -84,10 +91,10 @@ public sealed class IncomingFileWorkerTests : IDisposable
             FileStoredCallback = () => throw new InvalidOperationException("unforeseen"),
         };
         session.RecordWriter.Write(new FileOffer(0, "a", FileContent.Length, 0));
-        session.SendFile(0, FileContent);
-        session.WaitForExit();
-        Assert.True(session.IsFaulted);
-        Assert.Contains("unforeseen", Assert.Single(session.Errors), StringComparison.Ordinal);
+        session.WriteFileContentRecords(0, FileContent);
+        session.WaitForWorkerExit();
+        Assert.True(session.IsWorkerFaulted);
+        Assert.Contains("unforeseen", Assert.Single(session.ErrorLines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -100,10 +107,10 @@ public sealed class IncomingFileWorkerTests : IDisposable
         lockedPartial.Write(0, "theirs"u8);
         using var session = new IncomingFileWorkerHarness(OpenInbox());
         session.RecordWriter.Write(new FileOffer(0, "a", largeContent.Length, 0));
-        Assert.Equal(0, session.ReadReply().StartOffset);
-        session.SendFile(0, largeContent);
+        Assert.Equal(0, session.ReadReply().ResumeOffset);
+        session.WriteFileContentRecords(0, largeContent);
         Assert.Equal(FileReplyKind.Stored, session.ReadReply().Kind);
-        Assert.Equal(largeContent, File.ReadAllBytes(_directory["a"]));
+        Assert.Equal(largeContent, File.ReadAllBytes(_tempFolder["a"]));
         Assert.Equal(6, lockedPartial.Length);
     }
 
@@ -116,7 +123,7 @@ public sealed class IncomingFileWorkerTests : IDisposable
             foreach (var suffix in new[] { "", ".1" })
             {
                 first.RecordWriter.Write(new FileOffer(0, "a", FileContent.Length, 0));
-                first.SendFile(0, FileContent);
+                first.WriteFileContentRecords(0, FileContent);
                 Assert.Equal(suffix, first.ReadReply().NameSuffixOrReason);
             }
         }
@@ -129,14 +136,14 @@ public sealed class IncomingFileWorkerTests : IDisposable
                 new FileReply(FileReplyKind.Stored, 0, NameSuffixOrReason: suffix),
                 second.ReadReply() with
                 {
-                    Digest = default,
+                    ExistingPrefixDigest = default,
                 }
             );
         }
 
         second.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
         Assert.Equal(FileReplyKind.Proceed, second.ReadReply().Kind);
-        second.SendFile(0, FileContent);
+        second.WriteFileContentRecords(0, FileContent);
         Assert.Equal(".2", second.ReadReply().NameSuffixOrReason);
     }
 
@@ -162,17 +169,17 @@ public sealed class IncomingFileWorkerTests : IDisposable
         session.RecordWriter.Write(RecordKind.AbortFile, []);
         session.RecordWriter.Write(RecordKind.EndSession, []);
         Assert.Equal(FileReplyKind.SessionEnded, session.ReadReply().Kind);
-        Assert.Empty(_directory.FileAndFolderNames);
+        Assert.Empty(_tempFolder.FileAndFolderNames);
     }
 
     [Fact]
     public void Requests_the_content_if_the_offered_digest_is_not_stored()
     {
-        File.WriteAllBytes(_directory["a"], [.. FileContent.Reverse()]);
+        File.WriteAllBytes(_tempFolder["a"], [.. FileContent.Reverse()]);
         using var session = new IncomingFileWorkerHarness(OpenInbox());
         session.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
         Assert.Equal(FileReplyKind.Proceed, session.ReadReply().Kind);
-        session.SendFile(0, FileContent);
+        session.WriteFileContentRecords(0, FileContent);
         Assert.Equal(".1", session.ReadReply().NameSuffixOrReason);
     }
 
@@ -186,16 +193,17 @@ public sealed class IncomingFileWorkerTests : IDisposable
         using var second = new IncomingFileWorkerHarness(OpenInbox(), locks);
         second.RecordWriter.Write(CreateOfferWithDigest("a", FileContent));
         Assert.Equal(FileReplyKind.Proceed, second.ReadReply().Kind);
-        first.SendFile(0, FileContent);
-        first.WaitForExit();
-        Assert.Empty(_directory.FileAndFolderNames);
-        second.SendFile(0, FileContent);
+        first.WriteFileContentRecords(0, FileContent);
+        first.WaitForWorkerExit();
+        Assert.Empty(_tempFolder.FileAndFolderNames);
+        second.WriteFileContentRecords(0, FileContent);
         Assert.Equal(FileReplyKind.Stored, second.ReadReply().Kind);
-        Assert.Equal(["a"], _directory.FileAndFolderNames);
+        Assert.Equal(["a"], _tempFolder.FileAndFolderNames);
     }
 
     private static FileOffer CreateOfferWithDigest(string path, byte[] content) =>
         new(0, path, content.Length, 0, IncomingFileWorkerHarness.ComputeDigest(content));
 
-    private Inbox OpenInbox(InboxOptions? options = null) => Inbox.Open(options ?? new InboxOptions(_directory.Path));
+    private Inbox OpenInbox(InboxOptions? options = null) =>
+        Inbox.OpenAndRemoveStaleFiles(options ?? new InboxOptions(_tempFolder.Path));
 }

@@ -8,13 +8,13 @@ public sealed class NetworkOutageTests : IDisposable
     private const int FileCount = 400;
 
     private readonly TransferDirectories _directories = new();
-    private readonly SendItem[] _items;
+    private readonly SendItem[] _filesToSend;
 
     public NetworkOutageTests() =>
-        _items = [
+        _filesToSend = [
             .. Enumerable
                 .Range(0, FileCount)
-                .Select(i => new SendItem(_directories.CreateRandomFile($"{i}", 50 + i), $"{i}")),
+                .Select(i => new SendItem(_directories.CreateRandomSourceFile($"{i}", 50 + i), $"{i}")),
         ];
 
     public void Dispose() => _directories.Dispose();
@@ -22,35 +22,35 @@ public sealed class NetworkOutageTests : IDisposable
     [Fact]
     public async Task Network_outage_does_not_store_any_file_twice()
     {
-        using var receiver = new FastReceiverFixture(_directories.Destination);
+        using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath);
         using var proxy = new AckDroppingProxy(receiver.LocalEndPoint);
-        using var sender = new FastSenderHarness(proxy.LocalEndPoint, _items);
+        using var sender = new FastSenderHarness(proxy.LocalEndPoint, _filesToSend);
         var sendTask = sender.RunAsync();
-        await WaitForStoredFilesAsync(receiver);
-        proxy.StopDroppingAcks();
+        await WaitForSomeStoredFilesAsync(receiver);
+        proxy.EndSessionAndStopDroppingAcks();
         await sendTask.WaitAsync(TestContext.Current.CancellationToken);
         AssertEachFileStoredOnce(sender);
     }
 
-    private static Task WaitForStoredFilesAsync(FastReceiverFixture receiver)
+    private static Task WaitForSomeStoredFilesAsync(FastReceiverFixture receiver)
     {
         const int MinStoredFiles = 40; // Half of what the first datagrams of a session bring.
-        return Eventually.TrueAsync("some files are stored", () => receiver.StoredNames.Count >= MinStoredFiles);
+        return Eventually.TrueAsync("some files are stored", () => receiver.StoredFileNames.Count >= MinStoredFiles);
     }
 
     private void AssertEachFileStoredOnce(FastSenderHarness sender)
     {
         Assert.Equal(
-            _items.Select(item => item.RemoteName).Order(StringComparer.Ordinal),
+            _filesToSend.Select(item => item.RemoteName).Order(StringComparer.Ordinal),
             Directory
-                .GetFileSystemEntries(_directories.Destination)
+                .GetFileSystemEntries(_directories.DestinationDirectoryPath)
                 .Select(path => Path.GetFileName(path))
                 .Order(StringComparer.Ordinal)
         );
-        Assert.All(_items.Index(), item =>
+        Assert.All(_filesToSend.Index(), item =>
         {
             _directories.AssertSameContent(item.Item.RemoteName, item.Item.RemoteName);
-            Assert.Equal(item.Item.RemoteName, sender.Results.GetStoredName(item.Index));
+            Assert.Equal(item.Item.RemoteName, sender.PerFileSendResults.GetStoredName(item.Index));
         });
     }
 }

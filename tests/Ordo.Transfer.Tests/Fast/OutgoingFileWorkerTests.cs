@@ -16,17 +16,17 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     private const int FileSize = (int)FileOffer.MinResumableSize - 1;
 
     private readonly TransferDirectories _directories = new();
-    private readonly SendItem _item;
-    private readonly SendResults _results;
-    private StreamRingBuffer _buffer;
+    private readonly SendItem _fileToSend;
+    private readonly FileSendStatusTracker _sendResults;
+    private StreamRingBuffer _recordStreamBuffer;
     private RecordReader _recordReader;
-    private Thread _thread;
+    private Thread _workerThread;
 
     public OutgoingFileWorkerTests()
     {
-        _item = new SendItem(_directories.CreateRandomFile("file", FileSize), "file");
-        _results = new SendResults([_item]);
-        (_buffer, _recordReader, _thread) = StartWorker();
+        _fileToSend = new SendItem(_directories.CreateRandomSourceFile("file", FileSize), "file");
+        _sendResults = new FileSendStatusTracker([_fileToSend]);
+        (_recordStreamBuffer, _recordReader, _workerThread) = StartWorker();
     }
 
     public void Dispose()
@@ -41,12 +41,12 @@ public sealed class OutgoingFileWorkerTests : IDisposable
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
         ModifyFile();
-        Assert.Equal(RecordKind.AbortFile, SkipContent().Kind);
+        Assert.Equal(RecordKind.AbortFile, ReadNextNonContentRecord().Kind);
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
-        var (kind, body) = SkipContent();
+        var (kind, body) = ReadNextNonContentRecord();
         Assert.Equal(RecordKind.EndFile, kind);
-        Assert.Equal(SHA256.HashData(File.ReadAllBytes(_item.LocalPath)), body);
+        Assert.Equal(SHA256.HashData(File.ReadAllBytes(_fileToSend.LocalPath)), body);
     }
 
     [Fact]
@@ -57,11 +57,14 @@ public sealed class OutgoingFileWorkerTests : IDisposable
             Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
             Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
             ModifyFile();
-            Assert.Equal(RecordKind.AbortFile, SkipContent().Kind);
+            Assert.Equal(RecordKind.AbortFile, ReadNextNonContentRecord().Kind);
         }
 
         Assert.Equal(RecordKind.EndSession, ReadRecord().Kind);
-        Assert.Equal("it is being changed while it is sent; send it again when it is at rest", _results.GetError(0));
+        Assert.Equal(
+            "it is being changed while it is sent; send it again when it is at rest",
+            _sendResults.GetError(0)
+        );
     }
 
     [Fact]
@@ -69,28 +72,28 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     {
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
-        File.WriteAllBytes(_item.LocalPath, new byte[10]);
-        Assert.Equal(RecordKind.AbortFile, SkipContent().Kind);
+        File.WriteAllBytes(_fileToSend.LocalPath, new byte[10]);
+        Assert.Equal(RecordKind.AbortFile, ReadNextNonContentRecord().Kind);
         Assert.Equal(10, FileOffer.TryRead(ReadRecord().Body)!.Size);
     }
 
     [Fact]
     public void Next_session_offers_a_fully_sent_file_by_digest_and_sends_it_on_request()
     {
-        Assert.True(FileOffer.TryRead(ReadRecord().Body)!.Digest.IsEmpty);
+        Assert.True(FileOffer.TryRead(ReadRecord().Body)!.PreviouslySentDigest.IsEmpty);
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
-        var (kind, digest) = SkipContent();
+        var (kind, digest) = ReadNextNonContentRecord();
         Assert.Equal(RecordKind.EndFile, kind);
-        StartNewSession();
-        Assert.Equal(digest, FileOffer.TryRead(ReadRecord().Body)!.Digest);
-        _results.HandleReply(new FileReply(FileReplyKind.Proceed, 0));
+        RestartWorkerForNewSession();
+        Assert.Equal(digest, FileOffer.TryRead(ReadRecord().Body)!.PreviouslySentDigest);
+        _sendResults.HandleReply(new FileReply(FileReplyKind.Proceed, 0));
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
-        Assert.Equal(RecordKind.EndFile, SkipContent().Kind);
-        StartNewSession();
-        Assert.Equal(digest, FileOffer.TryRead(ReadRecord().Body)!.Digest);
-        _results.HandleReply(new FileReply(FileReplyKind.Stored, 0, NameSuffixOrReason: ".7"));
+        Assert.Equal(RecordKind.EndFile, ReadNextNonContentRecord().Kind);
+        RestartWorkerForNewSession();
+        Assert.Equal(digest, FileOffer.TryRead(ReadRecord().Body)!.PreviouslySentDigest);
+        _sendResults.HandleReply(new FileReply(FileReplyKind.Stored, 0, NameSuffixOrReason: ".7"));
         Assert.Equal(RecordKind.EndSession, ReadRecord().Kind);
-        Assert.Equal("file.7", _results.GetStoredName(0));
+        Assert.Equal("file.7", _sendResults.GetStoredName(0));
     }
 
     [Fact]
@@ -103,9 +106,9 @@ public sealed class OutgoingFileWorkerTests : IDisposable
             Assert.Equal(RecordKind.Content, ReadRecord().Kind);
         }
 
-        SpinWait.SpinUntil(() => _results.GetFullySentFileOffer(0) is not null);
-        StartNewSession();
-        Assert.True(FileOffer.TryRead(ReadRecord().Body)!.Digest.IsEmpty);
+        SpinWait.SpinUntil(() => _sendResults.GetFullySentFileOffer(0) is not null);
+        RestartWorkerForNewSession();
+        Assert.True(FileOffer.TryRead(ReadRecord().Body)!.PreviouslySentDigest.IsEmpty);
     }
 
     [Fact]
@@ -113,10 +116,10 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     {
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
-        Assert.Equal(RecordKind.EndFile, SkipContent().Kind);
+        Assert.Equal(RecordKind.EndFile, ReadNextNonContentRecord().Kind);
         ModifyFile();
-        StartNewSession();
-        Assert.True(FileOffer.TryRead(ReadRecord().Body)!.Digest.IsEmpty);
+        RestartWorkerForNewSession();
+        Assert.True(FileOffer.TryRead(ReadRecord().Body)!.PreviouslySentDigest.IsEmpty);
     }
 
     [Fact]
@@ -124,17 +127,17 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     {
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
         Assert.Equal(RecordKind.BeginFile, ReadRecord().Kind);
-        Assert.Equal(RecordKind.EndFile, SkipContent().Kind);
-        StartNewSession();
+        Assert.Equal(RecordKind.EndFile, ReadNextNonContentRecord().Kind);
+        RestartWorkerForNewSession();
         Assert.Equal(RecordKind.OfferFile, ReadRecord().Kind);
-        File.Delete(_item.LocalPath);
-        _results.HandleReply(new FileReply(FileReplyKind.Proceed, 0, StartOffset: 5));
+        File.Delete(_fileToSend.LocalPath);
+        _sendResults.HandleReply(new FileReply(FileReplyKind.Proceed, 0, ResumeOffset: 5));
         var (kind, body) = ReadRecord();
         Assert.Equal(RecordKind.BeginFile, kind);
         Assert.True(BeginFileRecord.TryRead(body, out var beginRecord));
         Assert.Equal(5, beginRecord.StartOffset);
         Assert.Equal(RecordKind.EndSession, ReadRecord().Kind);
-        Assert.Contains("there is no file", _results.GetError(0), StringComparison.Ordinal);
+        Assert.Contains("there is no file", _sendResults.GetError(0), StringComparison.Ordinal);
     }
 
     /// <summary>
@@ -143,13 +146,13 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     /// </summary>
     private void ModifyFile()
     {
-        var modified = File.GetLastWriteTimeUtc(_item.LocalPath);
-        using (var file = File.OpenHandle(_item.LocalPath, FileMode.Open, FileAccess.Write))
+        var modified = File.GetLastWriteTimeUtc(_fileToSend.LocalPath);
+        using (var file = File.OpenHandle(_fileToSend.LocalPath, FileMode.Open, FileAccess.Write))
         {
             RandomAccess.Write(file, "changed"u8, FileSize / 2);
         }
 
-        File.SetLastWriteTimeUtc(_item.LocalPath, modified.AddSeconds(1));
+        File.SetLastWriteTimeUtc(_fileToSend.LocalPath, modified.AddSeconds(1));
     }
 
     private (RecordKind Kind, byte[] Body) ReadRecord()
@@ -162,11 +165,11 @@ public sealed class OutgoingFileWorkerTests : IDisposable
             return (header.Kind, []);
         }
 
-        Assert.True(_recordReader.TryReadBody(header.BodyLength, out var body));
+        Assert.True(_recordReader.TryReadControlBody(header.BodyLength, out var body));
         return (header.Kind, body.ToArray());
     }
 
-    private (RecordKind Kind, byte[] Body) SkipContent()
+    private (RecordKind Kind, byte[] Body) ReadNextNonContentRecord()
     {
         var record = ReadRecord();
         while (record.Kind == RecordKind.Content)
@@ -180,22 +183,22 @@ public sealed class OutgoingFileWorkerTests : IDisposable
     private (StreamRingBuffer Buffer, RecordReader RecordReader, Thread Thread) StartWorker()
     {
         var buffer = new StreamRingBuffer(2 * RecordHeader.MaxContentSize);
-        var thread = new Thread(new OutgoingFileWorker([_item], _results, buffer, () => { }).Run);
+        var thread = new Thread(new OutgoingFileWorker([_fileToSend], _sendResults, buffer, () => { }).Run);
         thread.Start();
         return (buffer, new RecordReader(buffer), thread);
     }
 
     private void StopWorker()
     {
-        _buffer.Close();
-        _results.Close();
-        _thread.Join();
+        _recordStreamBuffer.Close();
+        _sendResults.CloseAndWakeWaiters();
+        _workerThread.Join();
     }
 
-    private void StartNewSession()
+    private void RestartWorkerForNewSession()
     {
         StopWorker();
-        _results.ResetForNewSession();
-        (_buffer, _recordReader, _thread) = StartWorker();
+        _sendResults.ResetForNewSession();
+        (_recordStreamBuffer, _recordReader, _workerThread) = StartWorker();
     }
 }

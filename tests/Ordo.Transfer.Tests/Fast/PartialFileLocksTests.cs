@@ -19,7 +19,7 @@ public sealed class PartialFileLocksTests
         waiter.Start();
         stopChecked.Wait(TestContext.Current.CancellationToken);
         Volatile.Write(ref isStopped, true);
-        locks.WakeAll();
+        locks.WakeAllWaiters();
         waiter.Join();
         Assert.False(isAcquired);
     }

@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Tests.Fast;
 internal sealed class RandomRecordGenerator(SeededRandom random)
 {
     /// <summary>Names of files, some of which are none.</summary>
-    public static readonly string[] FileNames =
+    public static readonly string[] CandidateFileNames =
     [
         "a",
         "b",
@@ -26,19 +26,30 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
         "ж",
     ];
 
-    private static readonly long[] FileSizes = [0, 1, 50, 50, 300, 1 << 20, (1 << 20) + 7, 5 << 20, long.MaxValue];
+    private static readonly long[] CandidateFileSizes =
+    [
+        0,
+        1,
+        50,
+        50,
+        300,
+        1 << 20,
+        (1 << 20) + 7,
+        5 << 20,
+        long.MaxValue,
+    ];
 
-    private readonly ByteWriter _streamWriter = new();
-    private readonly ByteWriter _bodyWriter = new();
+    private readonly ByteWriter _recordStreamWriter = new();
+    private readonly ByteWriter _recordBodyWriter = new();
 
     /// <summary>A stream.</summary>
     /// <param name="fileCount">How many files it speaks of.</param>
-    public byte[] GenerateStream(int fileCount)
+    public byte[] GenerateRecordStream(int fileCount)
     {
-        _streamWriter.Clear();
+        _recordStreamWriter.Clear();
         for (var fileIndex = 0; fileIndex < fileCount; fileIndex++)
         {
-            AddFile(random.NextBool(0.95) ? fileIndex : random.Next(fileCount));
+            AddRecordsForRandomFile(random.NextBool(0.95) ? fileIndex : random.Next(fileCount));
         }
 
         if (random.NextBool(0.5))
@@ -46,14 +57,19 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
             AddRecord(RecordKind.EndSession);
         }
 
-        return _streamWriter.ToArray();
+        return _recordStreamWriter.ToArray();
     }
 
-    private void AddFile(int fileIndex)
+    private void AddRecordsForRandomFile(int fileIndex)
     {
-        var size = FileSizes[random.Next(FileSizes.Length)];
-        WriteBody(() =>
-            new FileOffer(fileIndex, FileNames[random.Next(FileNames.Length)], size, random.Next(3)).Write(_bodyWriter)
+        var size = CandidateFileSizes[random.Next(CandidateFileSizes.Length)];
+        ReplaceRecordBody(() =>
+            new FileOffer(
+                fileIndex,
+                CandidateFileNames[random.Next(CandidateFileNames.Length)],
+                size,
+                random.Next(3)
+            ).Write(_recordBodyWriter)
         );
         AddRecord(RecordKind.OfferFile);
         if (random.NextBool(0.1))
@@ -61,7 +77,9 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
             AddRandomRecord();
         }
 
-        WriteBody(() => new BeginFileRecord(fileIndex, random.NextBool(0.9) ? 0 : random.Next(100)).Write(_bodyWriter));
+        ReplaceRecordBody(() =>
+            new BeginFileRecord(fileIndex, random.NextBool(0.9) ? 0 : random.Next(100)).Write(_recordBodyWriter)
+        );
         AddRecord(RecordKind.BeginFile);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var content = new byte[RecordHeader.MaxContentSize];
@@ -69,42 +87,42 @@ internal sealed class RandomRecordGenerator(SeededRandom random)
         for (var remaining = size < 1 << 21 ? size : 300; remaining > 0; remaining -= content.Length)
         {
             var chunk = content.AsMemory(0, (int)Math.Min(remaining, content.Length));
-            WriteBody(() => _bodyWriter.WriteBytes(chunk.Span));
+            ReplaceRecordBody(() => _recordBodyWriter.WriteBytes(chunk.Span));
             AddRecord(RecordKind.Content);
             hash.AppendData(chunk.Span);
         }
 
         var digest = hash.GetHashAndReset();
         digest[0] ^= (byte)(random.NextBool(0.2) ? 1 : 0);
-        WriteBody(() => _bodyWriter.WriteBytes(digest));
+        ReplaceRecordBody(() => _recordBodyWriter.WriteBytes(digest));
         AddRecord(random.NextBool(0.9) ? RecordKind.EndFile : RecordKind.AbortFile);
     }
 
     /// <summary>A record that has no place here, with any body.</summary>
     private void AddRandomRecord()
     {
-        WriteBody(() =>
+        ReplaceRecordBody(() =>
         {
             for (var i = random.Next(40); i > 0; i--)
             {
-                _bodyWriter.WriteByte((byte)random.NextUInt64());
+                _recordBodyWriter.WriteByte((byte)random.NextUInt64());
             }
         });
         AddRecord((RecordKind)(1 + random.Next(random.NextBool(0.9) ? 5 : 20)));
     }
 
-    private void WriteBody(Action write)
+    private void ReplaceRecordBody(Action write)
     {
-        _bodyWriter.Clear();
+        _recordBodyWriter.Clear();
         write();
     }
 
     private void AddRecord(RecordKind kind)
     {
-        Span<byte> header = stackalloc byte[RecordHeader.Size];
-        new RecordHeader(kind, _bodyWriter.Length).Write(header);
-        _streamWriter.WriteBytes(header);
-        _streamWriter.WriteBytes(_bodyWriter.WrittenSpan);
-        _bodyWriter.Clear();
+        Span<byte> header = stackalloc byte[RecordHeader.EncodedSize];
+        new RecordHeader(kind, _recordBodyWriter.Length).Write(header);
+        _recordStreamWriter.WriteBytes(header);
+        _recordStreamWriter.WriteBytes(_recordBodyWriter.WrittenSpan);
+        _recordBodyWriter.Clear();
     }
 }

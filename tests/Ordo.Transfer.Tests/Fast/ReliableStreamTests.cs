@@ -23,12 +23,12 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
             TimeSpan.FromMilliseconds(jitterMs),
             DuplicateProbability: lossPercent / 100.0
         );
-        var stream = new StreamSimulation(20_000_000, path, seed: 7);
-        var elapsed = stream.Run(default, SimulationTimeout) - default(Instant);
+        var stream = new ReliableStreamSimulation(20_000_000, path, seed: 7);
+        var elapsed = stream.RunUntilDoneOrTimeout(default, SimulationTimeout) - default(Instant);
         output.WriteLine(
             $"{stream.StreamLength / elapsed.TotalMicroseconds:0.0} MB/s, {stream.Sender.RetransmittedBytes} sent again, rate {stream.Sender.CongestionControl.BottleneckBandwidth:0.0}, min rtt {stream.Sender.CongestionControl.MinRttUs}"
         );
-        Assert.True(stream.IsDone);
+        Assert.True(stream.AreAllBytesAcknowledged);
         Assert.True(stream.HasReceivedAllBytes);
     }
 
@@ -39,15 +39,15 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
     {
         var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(50),
-            BytesPerMicrosecond: rate,
+            BottleneckBytesPerMicrosecond: rate,
             MaxQueuedBytes: rate * 100_000
         )
         {
             Outages = [(new Instant(2_000_000), new Instant(3_000_000))],
         };
-        var stream = new StreamSimulation(rate * 4_000_000L, path, seed: 3);
+        var stream = new ReliableStreamSimulation(rate * 4_000_000L, path, seed: 3);
         var (now, steps) = (default(Instant), 0);
-        for (stream.Step(now); !stream.IsDone && steps < 5_000_000; steps++)
+        for (stream.Step(now); !stream.AreAllBytesAcknowledged && steps < 5_000_000; steps++)
         {
             now = Instant.Max(now + TimeSpan.FromMicroseconds(1), stream.NextEventTime);
             stream.Step(now);
@@ -71,14 +71,14 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(1),
             LossProbability: 0.01,
-            BytesPerMicrosecond: 1_000,
+            BottleneckBytesPerMicrosecond: 1_000,
             MaxQueuedBytes: 4 << 20
         )
         {
             DelaySpike = (0.005, TimeSpan.FromMilliseconds(0.75)),
         };
-        var stream = new StreamSimulation(100_000_000, path, (ulong)seed);
-        var elapsed = stream.Run(default, SimulationTimeout) - default(Instant);
+        var stream = new ReliableStreamSimulation(100_000_000, path, (ulong)seed);
+        var elapsed = stream.RunUntilDoneOrTimeout(default, SimulationTimeout) - default(Instant);
         output.WriteLine(
             $"{elapsed.TotalMilliseconds} ms, {stream.StepCount} steps, {stream.Sender.RetransmittedBytes} sent again"
         );
@@ -94,11 +94,11 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(1),
             LossProbability: 0.01,
-            BytesPerMicrosecond: bytesPerSecond / 1e6,
+            BottleneckBytesPerMicrosecond: bytesPerSecond / 1e6,
             MaxQueuedBytes: 20_000
         );
-        var stream = new StreamSimulation(200_000, path, seed: 3);
-        stream.Run(default, SimulationTimeout);
+        var stream = new ReliableStreamSimulation(200_000, path, seed: 3);
+        stream.RunUntilDoneOrTimeout(default, SimulationTimeout);
         Assert.True(stream.HasReceivedAllBytes);
         Assert.InRange(stream.StepCount, 1, 2_000);
     }
@@ -119,22 +119,22 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         var outageStart = new Instant(100_000);
         var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(1),
-            BytesPerMicrosecond: 100,
+            BottleneckBytesPerMicrosecond: 100,
             MaxQueuedBytes: 1_000_000
         )
         {
             Outages = [(outageStart, outageStart + outageDuration)],
         };
-        var stream = new StreamSimulation(40_000_000, path, seed: 9, maxPayloadSize: maxPayloadSize);
-        stream.Sender.SetWriteOffset(5_000_000);
+        var stream = new ReliableStreamSimulation(40_000_000, path, seed: 9, maxPayloadSize: maxPayloadSize);
+        stream.Sender.SetBufferedEndOffset(5_000_000);
         var now = stream.RunUntil(default, outageStart);
-        Assert.Equal(5_000_000, stream.Sender.ContiguousOffset);
-        stream.Sender.SetWriteOffset(5_000_000 + pendingBytes);
+        Assert.Equal(5_000_000, stream.Sender.AckedContiguousOffset);
+        stream.Sender.SetBufferedEndOffset(5_000_000 + pendingBytes);
         now = stream.RunUntil(now, outageStart + outageDuration);
-        Assert.Equal(5_000_000, stream.Sender.ContiguousOffset);
-        stream.Sender.SetWriteOffset(stream.StreamLength);
-        now = stream.Run(now, TimeSpan.FromSeconds(10));
-        output.WriteLine($"{now}, {stream.StepCount} steps, {stream.Sender.PacketsSent} packets");
+        Assert.Equal(5_000_000, stream.Sender.AckedContiguousOffset);
+        stream.Sender.SetBufferedEndOffset(stream.StreamLength);
+        now = stream.RunUntilDoneOrTimeout(now, TimeSpan.FromSeconds(10));
+        output.WriteLine($"{now}, {stream.StepCount} steps, {stream.Sender.SentPacketCount} packets");
         Assert.True(stream.HasReceivedAllBytes);
         Assert.InRange(stream.StepCount, 1, 500_000);
     }
@@ -153,11 +153,11 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(roundTripMs / 2.0),
             lossPercent / 100.0,
-            BytesPerMicrosecond: Rate,
+            BottleneckBytesPerMicrosecond: Rate,
             MaxQueuedBytes: (long)(Rate * roundTripMs * 1000)
         );
-        var stream = new StreamSimulation(50_000_000, path, seed: 11);
-        var elapsed = stream.Run(default, SimulationTimeout) - default(Instant);
+        var stream = new ReliableStreamSimulation(50_000_000, path, seed: 11);
+        var elapsed = stream.RunUntilDoneOrTimeout(default, SimulationTimeout) - default(Instant);
         var utilization = stream.StreamLength / elapsed.TotalMicroseconds / Rate / (1 - (lossPercent / 100.0));
         output.WriteLine($"{utilization:0.00} of the link, {stream.Sender.RetransmittedBytes} sent again");
         Assert.True(stream.HasReceivedAllBytes);
@@ -174,21 +174,21 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         const double Rate = 10;
         var path = new NetworkConditions(
             TimeSpan.FromMilliseconds(roundTripMs / 2.0),
-            BytesPerMicrosecond: Rate,
+            BottleneckBytesPerMicrosecond: Rate,
             MaxQueuedBytes: (long)(Rate * roundTripMs * 1000 * queueToBdpRatio)
         );
         var sharedLink = new SimulatedNetworkLink(path, new SeededRandom(5), isBottleneck: true);
         var oneSecond = TimeSpan.FromSeconds(1);
-        StreamSimulation[] streams =
+        ReliableStreamSimulation[] streams =
         [
             new(400_000_000, path, seed: 1, sharedLink),
             new(400_000_000, path, seed: 2, sharedLink, default(Instant) + (2 * oneSecond)),
         ];
-        RunSimulations(streams, default, 22 * oneSecond);
-        var initialOffsets = Array.ConvertAll(streams, stream => stream.Sender.ContiguousOffset);
-        RunSimulations(streams, default(Instant) + (22 * oneSecond), 10 * oneSecond);
+        StepSimulationsTogether(streams, default, 22 * oneSecond);
+        var initialOffsets = Array.ConvertAll(streams, stream => stream.Sender.AckedContiguousOffset);
+        StepSimulationsTogether(streams, default(Instant) + (22 * oneSecond), 10 * oneSecond);
         var shares = streams
-            .Select((stream, i) => (stream.Sender.ContiguousOffset - initialOffsets[i]) / 10e6 / Rate)
+            .Select((stream, i) => (stream.Sender.AckedContiguousOffset - initialOffsets[i]) / 10e6 / Rate)
             .ToList();
         var fairnessIndex = shares.Sum() * shares.Sum() / (shares.Count * shares.Sum(share => share * share));
         output.WriteLine(
@@ -198,7 +198,7 @@ public sealed class ReliableStreamTests(ITestOutputHelper output)
         Assert.InRange(shares.Sum(), 0.8, 1);
     }
 
-    private static void RunSimulations(StreamSimulation[] streams, Instant now, TimeSpan duration)
+    private static void StepSimulationsTogether(ReliableStreamSimulation[] streams, Instant now, TimeSpan duration)
     {
         for (
             var end = now + duration;

@@ -11,14 +11,14 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <param name="Jitter">
 /// Up to this much is added to the delay of each datagram, so that they overtake each other.
 /// </param>
-/// <param name="BytesPerMicrosecond">Bytes per microsecond that pass the narrowest link; 0 has no such limit.</param>
+/// <param name="BottleneckBytesPerMicrosecond">Bytes per microsecond that pass the narrowest link; 0 has no such limit.</param>
 /// <param name="MaxQueuedBytes">Bytes that may wait there.</param>
 /// <param name="DuplicateProbability">The part that arrives twice.</param>
 internal sealed record NetworkConditions(
     TimeSpan OneWayDelay,
     double LossProbability = 0,
     TimeSpan Jitter = default,
-    double BytesPerMicrosecond = 0,
+    double BottleneckBytesPerMicrosecond = 0,
     long MaxQueuedBytes = 0,
     double DuplicateProbability = 0
 )
@@ -32,21 +32,23 @@ internal sealed record NetworkConditions(
     public IReadOnlyList<(Instant From, Instant To)> Outages { get; init; } = [];
 
     /// <summary>Whether nothing passes now.</summary>
-    public bool IsDown(Instant now) => Outages.Any(outage => now >= outage.From && now < outage.To);
+    public bool IsInOutage(Instant now) => Outages.Any(outage => now >= outage.From && now < outage.To);
 }
 
 /// <summary>One direction of a path, from a seed: takes datagrams and says when they arrive.</summary>
 internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom random, bool isBottleneck)
 {
-    private readonly PriorityQueue<(Action<Instant> OnArrival, Instant ArrivalTime), (long, long)> _inFlight = new();
-    private Instant _busyUntil = Instant.DistantPast;
-    private long _nextSequence;
+    private readonly PriorityQueue<(Action<Instant> OnArrival, Instant ArrivalTime), (long, long)> _inFlightDatagrams =
+        new();
+    private Instant _bottleneckBusyUntil = Instant.DistantPast;
+    private long _nextDatagramSequenceNumber;
 
     /// <summary>The bytes that have passed the narrow link.</summary>
     public long TransmittedBytes { get; private set; }
 
     /// <summary>When the next datagram arrives.</summary>
-    public Instant NextArrivalTime => _inFlight.TryPeek(out var next, out _) ? next.ArrivalTime : Instant.DistantFuture;
+    public Instant NextArrivalTime =>
+        _inFlightDatagrams.TryPeek(out var next, out _) ? next.ArrivalTime : Instant.DistantFuture;
 
     /// <summary>Sends a datagram.</summary>
     /// <param name="size">Its bytes.</param>
@@ -54,21 +56,22 @@ internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom 
     /// <param name="now">The present.</param>
     public void Send(int size, Action<Instant> onArrival, Instant now)
     {
-        if (path.IsDown(now))
+        if (path.IsInOutage(now))
         {
             return;
         }
 
         var departureTime = now;
-        if (isBottleneck && path.BytesPerMicrosecond > 0)
+        if (isBottleneck && path.BottleneckBytesPerMicrosecond > 0)
         {
-            var start = Instant.Max(now, _busyUntil);
-            if ((start - now).TotalMicroseconds * path.BytesPerMicrosecond > path.MaxQueuedBytes)
+            var start = Instant.Max(now, _bottleneckBusyUntil);
+            if ((start - now).TotalMicroseconds * path.BottleneckBytesPerMicrosecond > path.MaxQueuedBytes)
             {
                 return;
             }
 
-            departureTime = _busyUntil = start + TimeSpan.FromMicroseconds(size / path.BytesPerMicrosecond);
+            departureTime = _bottleneckBusyUntil =
+                start + TimeSpan.FromMicroseconds(size / path.BottleneckBytesPerMicrosecond);
         }
 
         TransmittedBytes += size;
@@ -81,7 +84,10 @@ internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom 
                     + path.OneWayDelay
                     + random.NextInRange(TimeSpan.Zero, path.Jitter)
                     + (random.NextBool(path.DelaySpike.Probability) ? path.DelaySpike.Delay : TimeSpan.Zero);
-                _inFlight.Enqueue((onArrival, arrivalTime), (arrivalTime.Microseconds, _nextSequence++));
+                _inFlightDatagrams.Enqueue(
+                    (onArrival, arrivalTime),
+                    (arrivalTime.Microseconds, _nextDatagramSequenceNumber++)
+                );
             }
         }
     }
@@ -89,9 +95,9 @@ internal sealed class SimulatedNetworkLink(NetworkConditions path, SeededRandom 
     /// <summary>Lets arrive what is due.</summary>
     public void DeliverDueDatagrams(Instant now)
     {
-        while (_inFlight.TryPeek(out var next, out _) && next.ArrivalTime <= now)
+        while (_inFlightDatagrams.TryPeek(out var next, out _) && next.ArrivalTime <= now)
         {
-            _inFlight.Dequeue();
+            _inFlightDatagrams.Dequeue();
             next.OnArrival(now);
         }
     }

@@ -13,12 +13,12 @@ internal sealed class SpoofingProxy : IDisposable
 {
     private const long PollMicroseconds = 500;
 
-    private readonly UdpPort _senderSideUdpPort = OpenPort();
-    private readonly UdpPort _receiverSideUdpPort = OpenPort();
-    private readonly Peer _receiverPeer;
-    private readonly Func<DatagramHeader, byte[], byte[]?> _forgeResponse;
-    private readonly Thread _thread;
-    private Peer _senderPeer;
+    private readonly UdpSocket _senderSideUdpPort = OpenPort();
+    private readonly UdpSocket _receiverSideUdpPort = OpenPort();
+    private readonly PeerEndPoint _receiverPeer;
+    private readonly Func<DatagramHeader, byte[], byte[]?> _responseForger;
+    private readonly Thread _forwardingThread;
+    private PeerEndPoint _senderPeer;
     private volatile bool _isStopped;
 
     /// <summary>Begins to meddle.</summary>
@@ -26,19 +26,23 @@ internal sealed class SpoofingProxy : IDisposable
     /// <param name="forgeResponse">What is said when the sender sends a datagram; null says nothing.</param>
     public SpoofingProxy(IPEndPoint receiver, Func<DatagramHeader, byte[], byte[]?> forgeResponse)
     {
-        (_receiverPeer, _forgeResponse) = (receiver.ToPeer(), forgeResponse);
-        _thread = new Thread(Run);
-        _thread.Start();
+        (_receiverPeer, _responseForger) = (receiver.ToPeerEndPoint(), forgeResponse);
+        _forwardingThread = new Thread(RunForwardingLoop);
+        _forwardingThread.Start();
     }
 
     public IPEndPoint LocalEndPoint => _senderSideUdpPort.LocalEndPoint;
 
     /// <summary>A datagram of any kind that bears no seal.</summary>
-    public static byte[] CreateDatagram(DatagramKind kind, ulong sessionId, params ReadOnlySpan<byte> body)
+    public static byte[] CreateUnauthenticatedDatagram(
+        DatagramKind kind,
+        ulong sessionId,
+        params ReadOnlySpan<byte> body
+    )
     {
-        var datagram = new byte[DatagramHeader.Size + body.Length];
+        var datagram = new byte[DatagramHeader.EncodedSize + body.Length];
         new DatagramHeader(kind, sessionId, PacketNumber: 0).Write(datagram);
-        body.CopyTo(datagram.AsSpan(DatagramHeader.Size));
+        body.CopyTo(datagram.AsSpan(DatagramHeader.EncodedSize));
         DatagramHeader.WriteCrc(datagram);
         return datagram;
     }
@@ -46,30 +50,30 @@ internal sealed class SpoofingProxy : IDisposable
     public void Dispose()
     {
         _isStopped = true;
-        _thread.Join();
+        _forwardingThread.Join();
         _senderSideUdpPort.Dispose();
         _receiverSideUdpPort.Dispose();
     }
 
-    private static UdpPort OpenPort() => UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+    private static UdpSocket OpenPort() => UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
 
-    private void Run()
+    private void RunForwardingLoop()
     {
         while (!_isStopped)
         {
             var (senderDatagramCount, receiverDatagramCount) = (
-                _senderSideUdpPort.Receive(),
-                _receiverSideUdpPort.Receive()
+                _senderSideUdpPort.ReceiveBatch(),
+                _receiverSideUdpPort.ReceiveBatch()
             );
             for (var i = 0; i < senderDatagramCount; i++)
             {
                 var datagram = _senderSideUdpPort.GetReceivedDatagram(i, out _senderPeer).ToArray();
-                if (DatagramHeader.TryRead(datagram, out var header) && _forgeResponse(header, datagram) is { } forged)
+                if (DatagramHeader.TryRead(datagram, out var header) && _responseForger(header, datagram) is { } forged)
                 {
-                    forged.CopyTo(_senderSideUdpPort.GetSendBuffer(forged.Length, _senderPeer));
+                    forged.CopyTo(_senderSideUdpPort.ReserveOutgoingDatagram(forged.Length, _senderPeer));
                 }
 
-                datagram.CopyTo(_receiverSideUdpPort.GetSendBuffer(datagram.Length, _receiverPeer));
+                datagram.CopyTo(_receiverSideUdpPort.ReserveOutgoingDatagram(datagram.Length, _receiverPeer));
             }
 
             _senderSideUdpPort.Flush();
@@ -77,7 +81,7 @@ internal sealed class SpoofingProxy : IDisposable
             for (var i = 0; i < receiverDatagramCount; i++)
             {
                 var datagram = _receiverSideUdpPort.GetReceivedDatagram(i, out _);
-                datagram.CopyTo(_senderSideUdpPort.GetSendBuffer(datagram.Length, _senderPeer));
+                datagram.CopyTo(_senderSideUdpPort.ReserveOutgoingDatagram(datagram.Length, _senderPeer));
             }
 
             _senderSideUdpPort.Flush();

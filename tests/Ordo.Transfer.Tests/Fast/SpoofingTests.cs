@@ -10,16 +10,16 @@ namespace Ordo.Transfer.Tests.Fast;
 public sealed class SpoofingTests : IDisposable
 {
     private readonly TransferDirectories _directories = new();
-    private readonly TransferKey _key = new("a key of thirty-two bytes, or so"u8.ToArray());
+    private readonly PreSharedKey _encryptionKey = new("a key of thirty-two bytes, or so"u8.ToArray());
 
     public void Dispose() => _directories.Dispose();
 
     [Fact]
     public void Sender_with_a_key_ignores_a_forged_unknown_session_datagram()
     {
-        SendThroughProxy(_key, (header, _) =>
+        SendFileThroughSpoofingProxy(_encryptionKey, (header, _) =>
             header.Kind == DatagramKind.Data
-                ? SpoofingProxy.CreateDatagram(DatagramKind.UnknownSession, header.SessionId)
+                ? SpoofingProxy.CreateUnauthenticatedDatagram(DatagramKind.UnknownSession, header.SessionId)
                 : null
         );
         _directories.AssertSameContent("file", "file");
@@ -28,8 +28,10 @@ public sealed class SpoofingTests : IDisposable
     [Fact]
     public void Sender_with_a_key_ignores_a_forged_rejection()
     {
-        SendThroughProxy(_key, (header, handshake) =>
-            header.Kind == DatagramKind.Handshake ? ForgeReject(handshake, RejectionReason.KeyMismatch) : null
+        SendFileThroughSpoofingProxy(_encryptionKey, (header, handshake) =>
+            header.Kind == DatagramKind.Handshake
+                ? ForgeRejectDatagram(handshake, HandshakeRejectionReason.KeyMismatch)
+                : null
         );
         _directories.AssertSameContent("file", "file");
     }
@@ -37,43 +39,52 @@ public sealed class SpoofingTests : IDisposable
     [Fact]
     public void Sender_without_a_key_fails_on_a_forged_rejection() =>
         Assert.Throws<CommandException>(() =>
-            SendThroughProxy(key: null, (header, handshake) =>
-                header.Kind == DatagramKind.Handshake ? ForgeReject(handshake, RejectionReason.KeyRequired) : null
+            SendFileThroughSpoofingProxy(key: null, (header, handshake) =>
+                header.Kind == DatagramKind.Handshake
+                    ? ForgeRejectDatagram(handshake, HandshakeRejectionReason.KeyRequired)
+                    : null
             )
         );
 
     [Fact]
     public void Ignores_an_accept_with_a_datagram_size_that_was_not_offered()
     {
-        SendThroughProxy(key: null, (header, handshake) =>
-            header.Kind == DatagramKind.Handshake ? ForgeAccept(handshake, handshakeSize: ushort.MaxValue) : null
+        SendFileThroughSpoofingProxy(key: null, (header, handshake) =>
+            header.Kind == DatagramKind.Handshake
+                ? ForgeAcceptDatagram(handshake, handshakeSize: ushort.MaxValue)
+                : null
         );
         _directories.AssertSameContent("file", "file");
     }
 
-    private static byte[] ForgeReject(byte[] handshake, RejectionReason reason) =>
-        SpoofingProxy.CreateDatagram(DatagramKind.Reject, 0, [.. GetNonce(handshake), (byte)reason]);
+    private static byte[] ForgeRejectDatagram(byte[] handshake, HandshakeRejectionReason reason) =>
+        SpoofingProxy.CreateUnauthenticatedDatagram(
+            DatagramKind.Reject,
+            0,
+            [.. GetHandshakeNonce(handshake), (byte)reason]
+        );
 
-    private static byte[] ForgeAccept(byte[] handshake, int handshakeSize)
+    private static byte[] ForgeAcceptDatagram(byte[] handshake, int handshakeSize)
     {
         var body = new ByteWriter();
         new HandshakeResponse(handshakeSize, ReceiveWindow: 1 << 20).Write(body);
-        return SpoofingProxy.CreateDatagram(
+        return SpoofingProxy.CreateUnauthenticatedDatagram(
             DatagramKind.Accept,
             sessionId: 1,
-            [.. new byte[Nonce.Size], .. GetNonce(handshake), .. body.WrittenSpan]
+            [.. new byte[Nonce.Size], .. GetHandshakeNonce(handshake), .. body.WrittenSpan]
         );
     }
 
-    private static ReadOnlySpan<byte> GetNonce(byte[] handshake) => handshake.AsSpan(DatagramHeader.Size, Nonce.Size);
+    private static ReadOnlySpan<byte> GetHandshakeNonce(byte[] handshake) =>
+        handshake.AsSpan(DatagramHeader.EncodedSize, Nonce.Size);
 
-    private void SendThroughProxy(TransferKey? key, Func<DatagramHeader, byte[], byte[]?> forgeResponse)
+    private void SendFileThroughSpoofingProxy(PreSharedKey? key, Func<DatagramHeader, byte[], byte[]?> forgeResponse)
     {
-        using var receiver = new FastReceiverFixture(_directories.Destination, key);
+        using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath, key);
         using var proxy = new SpoofingProxy(receiver.LocalEndPoint, forgeResponse);
         using var sender = new FastSenderHarness(
             proxy.LocalEndPoint,
-            [new SendItem(_directories.CreateRandomFile("file", 5_000_000), "file")],
+            [new SendItem(_directories.CreateRandomSourceFile("file", 5_000_000), "file")],
             key
         );
         sender.Run();

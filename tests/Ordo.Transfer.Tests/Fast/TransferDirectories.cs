@@ -7,32 +7,32 @@ namespace Ordo.Transfer.Tests.Fast;
 /// </summary>
 internal sealed class TransferDirectories : IDisposable
 {
-    private readonly string _root = Directory.CreateTempSubdirectory("ordo-transfer-").FullName;
+    private readonly string _rootPath = Directory.CreateTempSubdirectory("ordo-transfer-").FullName;
 
     public TransferDirectories()
     {
-        Directory.CreateDirectory(Source);
-        Directory.CreateDirectory(Destination);
+        Directory.CreateDirectory(SourceDirectoryPath);
+        Directory.CreateDirectory(DestinationDirectoryPath);
     }
 
-    public string Source => Path.Combine(_root, "here");
+    public string SourceDirectoryPath => Path.Combine(_rootPath, "here");
 
-    public string Destination => Path.Combine(_root, "there");
+    public string DestinationDirectoryPath => Path.Combine(_rootPath, "there");
 
     /// <summary>Writes a file of random bytes to send.</summary>
-    public string CreateRandomFile(string name, int size)
+    public string CreateRandomSourceFile(string name, int size)
     {
-        var path = Path.Combine(Source, name);
+        var path = Path.Combine(SourceDirectoryPath, name);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllBytes(path, RandomNumberGenerator.GetBytes(size));
         return path;
     }
 
-    public string GetDestinationPath(string name) => Path.Combine(Destination, name);
+    public string GetDestinationPath(string name) => Path.Combine(DestinationDirectoryPath, name);
 
     public void AssertSameContent(string sourceName, string destinationName) =>
         Assert.Equal(
-            ComputeDigest(Path.Combine(Source, sourceName)),
+            ComputeDigest(Path.Combine(SourceDirectoryPath, sourceName)),
             ComputeDigest(GetDestinationPath(destinationName))
         );
 
@@ -42,5 +42,5 @@ internal sealed class TransferDirectories : IDisposable
         return SHA256.HashData(file);
     }
 
-    public void Dispose() => Directory.Delete(_root, recursive: true);
+    public void Dispose() => Directory.Delete(_rootPath, recursive: true);
 }

@@ -15,7 +15,7 @@ public sealed class FileNameValidatorTests
     [InlineData("Grüße 😀", "Grüße 😀")]
     public void Uses_the_last_path_component_as_the_name(string text, string expectedName)
     {
-        Assert.True(FileNameValidator.TryGetFileName(text, out var fileName, out var error), error);
+        Assert.True(FileNameValidator.TryExtractValidFileName(text, out var fileName, out var error), error);
         Assert.Equal(expectedName, fileName);
     }
 
@@ -38,7 +38,7 @@ public sealed class FileNameValidatorTests
     [InlineData("a.ORDO-PART")]
     public void Rejects_unsafe_and_reserved_names(string text)
     {
-        Assert.False(FileNameValidator.TryGetFileName(text, out _, out var error));
+        Assert.False(FileNameValidator.TryExtractValidFileName(text, out _, out var error));
         Assert.NotEmpty(error);
     }
 
@@ -49,14 +49,14 @@ public sealed class FileNameValidatorTests
     [InlineData("a/.config/b")]
     public void Accepts_hidden_names_only_when_allowed(string path)
     {
-        Assert.False(PathValidator.TrySplit(path, out _, out var error));
+        Assert.False(PathValidator.TryValidateAndSplit(path, out _, out var error));
         Assert.Contains("begins with a dot", error, StringComparison.Ordinal);
-        Assert.True(PathValidator.TrySplit(path, out _, out error, allowHidden: true), error);
+        Assert.True(PathValidator.TryValidateAndSplit(path, out _, out error, allowHidden: true), error);
     }
 
     [Fact]
     public void Rejects_an_unpaired_surrogate() =>
-        Assert.False(FileNameValidator.TryGetFileName($"a{(char)0xD800}", out _, out _));
+        Assert.False(FileNameValidator.TryExtractValidFileName($"a{(char)0xD800}", out _, out _));
 
     [Fact]
     public void Limits_the_name_length_in_utf8_bytes()

@@ -11,7 +11,7 @@ public sealed class PathValidatorTests
     [InlineData("a\\b", new[] { "a", "b" })]
     public void Splits_a_path_into_components(string text, string[] components)
     {
-        Assert.True(PathValidator.TrySplit(text, out var actual, out var error), error);
+        Assert.True(PathValidator.TryValidateAndSplit(text, out var actual, out var error), error);
         Assert.Equal(components, actual);
     }
 
@@ -29,7 +29,7 @@ public sealed class PathValidatorTests
     [InlineData("a/.x.1.ordo-part/b")]
     public void Rejects_a_path_with_an_invalid_component(string text)
     {
-        Assert.False(PathValidator.TrySplit(text, out _, out var error));
+        Assert.False(PathValidator.TryValidateAndSplit(text, out _, out var error));
         Assert.NotEmpty(error);
     }
 
@@ -37,13 +37,25 @@ public sealed class PathValidatorTests
     public void Rejects_a_path_that_is_too_deep_or_too_long()
     {
         Assert.True(
-            PathValidator.TrySplit(string.Join('/', Enumerable.Repeat("a", PathValidator.MaxDepth)), out _, out _)
+            PathValidator.TryValidateAndSplit(
+                string.Join('/', Enumerable.Repeat("a", PathValidator.MaxDepth)),
+                out _,
+                out _
+            )
         );
         Assert.False(
-            PathValidator.TrySplit(string.Join('/', Enumerable.Repeat("a", PathValidator.MaxDepth + 1)), out _, out _)
+            PathValidator.TryValidateAndSplit(
+                string.Join('/', Enumerable.Repeat("a", PathValidator.MaxDepth + 1)),
+                out _,
+                out _
+            )
         );
         Assert.False(
-            PathValidator.TrySplit(string.Join('/', Enumerable.Repeat(new string('a', 200), 6)), out _, out _)
+            PathValidator.TryValidateAndSplit(
+                string.Join('/', Enumerable.Repeat(new string('a', 200), 6)),
+                out _,
+                out _
+            )
         );
     }
 }

@@ -18,28 +18,32 @@ public sealed class FileFailureReportingTests : IDisposable
     public void Reports_rejected_files()
     {
         using var receiver = new FastReceiverFixture(
-            _directories.Destination,
-            inboxOptions: new InboxOptions(_directories.Destination) { MaxFileSize = 10 }
+            _directories.DestinationDirectoryPath,
+            inboxOptions: new InboxOptions(_directories.DestinationDirectoryPath) { MaxFileSize = 10 }
         );
-        FastSenderHarness.Run(receiver.LocalEndPoint, CreateItem("a", 10), CreateItem("large", 11));
+        FastSenderHarness.Run(
+            receiver.LocalEndPoint,
+            CreateFileAndSendItem("a", 10),
+            CreateFileAndSendItem("large", 11)
+        );
         Assert.Equal([(FileFailureKind.Rejected, "large")], receiver.FailedFiles);
-        Assert.Equal(["a"], receiver.StoredNames);
+        Assert.Equal(["a"], receiver.StoredFileNames);
     }
 
     [Fact]
     public async Task Reports_files_interrupted_by_a_stopped_sender()
     {
-        using var receiver = new FastReceiverFixture(_directories.Destination);
+        using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath);
         using var throttledRelay = new RelayThread(
             new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.LocalEndPoint)
             {
-                BytesPerSecond = 1_000_000,
+                RateLimitBytesPerSecond = 1_000_000,
             }
         );
         using (
             var sender = new FastSenderHarness(
                 throttledRelay.LocalEndPoint,
-                [CreateItem("a", 20_000_000), CreateItem("b", 10)],
+                [CreateFileAndSendItem("a", 20_000_000), CreateFileAndSendItem("b", 10)],
                 stopAtThreshold: true
             )
         )
@@ -50,8 +54,9 @@ public sealed class FileFailureReportingTests : IDisposable
         receiver.Dispose();
         Assert.Contains((FileFailureKind.Interrupted, "a"), receiver.FailedFiles);
         Assert.All(receiver.FailedFiles, file => Assert.Equal(FileFailureKind.Interrupted, file.Kind));
-        Assert.Empty(receiver.StoredNames);
+        Assert.Empty(receiver.StoredFileNames);
     }
 
-    private SendItem CreateItem(string name, int size) => new(_directories.CreateRandomFile(name, size), name);
+    private SendItem CreateFileAndSendItem(string name, int size) =>
+        new(_directories.CreateRandomSourceFile(name, size), name);
 }

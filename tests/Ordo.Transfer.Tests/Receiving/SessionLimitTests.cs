@@ -22,25 +22,25 @@ public sealed class SessionLimitTests : IDisposable
     public async Task Fast_session_counts_toward_the_stop_and_wait_session_limit()
     {
         using var receiver = new FastReceiverFixture(
-            _directories.Destination,
+            _directories.DestinationDirectoryPath,
             options: new FastReceiverOptions { MaxSessions = 1 }
         );
         using var throttledRelay = new RelayThread(
             new RelayOptions(new IPEndPoint(IPAddress.Loopback, 0), receiver.LocalEndPoint)
             {
-                BytesPerSecond = 1_000_000,
+                RateLimitBytesPerSecond = 1_000_000,
             }
         );
         using var sender = new FastSenderHarness(
             throttledRelay.LocalEndPoint,
-            [new SendItem(_directories.CreateRandomFile("a", 20_000_000), "a")]
+            [new SendItem(_directories.CreateRandomSourceFile("a", 20_000_000), "a")]
         );
         var sendTask = sender.RunAsync();
-        await sender.ProgressThresholdReached;
+        await sender.ProgressThresholdReachedTask;
         using var stopAndWaitClient = new UdpClient();
         stopAndWaitClient.Connect(receiver.LocalEndPoint);
-        await SendAsync(stopAndWaitClient, "s | 0 | b | 5");
-        await SendAsync(stopAndWaitClient, "s | 0 | b | 05");
+        await SendDatagramAsync(stopAndWaitClient, "s | 0 | b | 5");
+        await SendDatagramAsync(stopAndWaitClient, "s | 0 | b | 05");
 
         // The first is not answered; the second is of a sender who hears more where he goes on.
         Assert.Equal(
@@ -53,6 +53,6 @@ public sealed class SessionLimitTests : IDisposable
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sendTask);
     }
 
-    private static ValueTask<int> SendAsync(UdpClient client, string message) =>
+    private static ValueTask<int> SendDatagramAsync(UdpClient client, string message) =>
         client.SendAsync(Encoding.ASCII.GetBytes(message), TestContext.Current.CancellationToken);
 }

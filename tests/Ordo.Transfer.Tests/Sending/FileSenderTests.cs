@@ -26,19 +26,19 @@ public sealed class FileSenderTests : IDisposable
     [Fact]
     public void Unreadable_first_file_does_not_prevent_fast_mode()
     {
-        using var receiver = new FastReceiverFixture(_directories.Destination);
+        using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath);
         Assert.Contains(
             "'missing'",
-            GetFailureMessage(
+            RunSenderAndGetFailureMessage(
                 receiver.LocalEndPoint,
                 isStopAndWait: false,
                 MissingFileItem,
-                CreateItem("a"),
-                CreateItem("b")
+                CreateRandomFileItem("a"),
+                CreateRandomFileItem("b")
             ),
             StringComparison.Ordinal
         );
-        Assert.Equal([FormatStoredLine("a"), FormatStoredLine("b")], GetOutputLines());
+        Assert.Equal([FormatExpectedFileStoredLine("a"), FormatExpectedFileStoredLine("b")], GetOutputLines());
         _directories.AssertSameContent("b", "b");
     }
 
@@ -47,19 +47,19 @@ public sealed class FileSenderTests : IDisposable
     [InlineData(false)]
     public void Stop_and_wait_receiver_gets_all_readable_files(bool isStopAndWait)
     {
-        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.Destination));
+        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.DestinationDirectoryPath));
         Assert.Equal(
             "there is no file 'missing'.",
-            GetFailureMessage(
+            RunSenderAndGetFailureMessage(
                 receiver.LocalEndPoint,
                 isStopAndWait,
                 MissingFileItem,
-                CreateItem("a"),
+                CreateRandomFileItem("a"),
                 MissingFileItem with
                 {
                     RemoteName = "too",
                 },
-                CreateItem("b")
+                CreateRandomFileItem("b")
             )
         );
         _directories.AssertSameContent("a", "a");
@@ -71,12 +71,12 @@ public sealed class FileSenderTests : IDisposable
     [InlineData(false)]
     public void Canceled_sender_reports_how_many_files_were_stored(bool isStopAndWait)
     {
-        using var receiver = new FastReceiverFixture(_directories.Destination);
+        using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath);
         using var stop = new CancellationTokenSource();
         using var output = new CancelOnLineWriter(isStopAndWait ? "File transmitted successfuly" : "", stop);
-        var large = new SendItem(_directories.CreateRandomFile("large", 5_000_000), "large");
+        var large = new SendItem(_directories.CreateRandomSourceFile("large", 5_000_000), "large");
         var failure = Assert.Throws<CommandException>(() =>
-            RunSender(receiver.LocalEndPoint, isStopAndWait, output, stop.Token, CreateItem("a"), large)
+            RunSender(receiver.LocalEndPoint, isStopAndWait, output, stop.Token, CreateRandomFileItem("a"), large)
         );
         Assert.Equal(
             $"stopped; {(isStopAndWait ? 1 : 0)} of 2 files are stored, send the same again to go on.",
@@ -88,10 +88,10 @@ public sealed class FileSenderTests : IDisposable
     [Fact]
     public void Sends_nothing_if_no_file_is_readable()
     {
-        using var receiver = new FastReceiverFixture(_directories.Destination);
+        using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath);
         Assert.Equal(
             "there is no file 'missing'.",
-            GetFailureMessage(receiver.LocalEndPoint, isStopAndWait: false, MissingFileItem)
+            RunSenderAndGetFailureMessage(receiver.LocalEndPoint, isStopAndWait: false, MissingFileItem)
         );
         Assert.Empty(GetOutputLines());
     }
@@ -99,31 +99,31 @@ public sealed class FileSenderTests : IDisposable
     [Fact]
     public void Rejects_duplicate_stop_and_wait_names_before_sending()
     {
-        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.Destination));
+        using var receiver = new StopAndWaitReceiverFixture(new InboxOptions(_directories.DestinationDirectoryPath));
         Assert.Contains(
             "2 of the files are called 'same'",
-            GetFailureMessage(
+            RunSenderAndGetFailureMessage(
                 receiver.LocalEndPoint,
                 isStopAndWait: true,
-                CreateItem("other"),
-                CreateItem("x/same"),
-                CreateItem("y/same")
+                CreateRandomFileItem("other"),
+                CreateRandomFileItem("x/same"),
+                CreateRandomFileItem("y/same")
             ),
             StringComparison.Ordinal
         );
-        Assert.Empty(Directory.GetFileSystemEntries(_directories.Destination));
+        Assert.Empty(Directory.GetFileSystemEntries(_directories.DestinationDirectoryPath));
     }
 
     [Fact]
     public void Stops_after_the_first_file_if_the_receiver_never_responds()
     {
         Assert.Contains(
-            $"'{CreateItem("a").LocalPath}' is not sent",
-            GetFailureMessage(
+            $"'{CreateRandomFileItem("a").LocalPath}' is not sent",
+            RunSenderAndGetFailureMessage(
                 new IPEndPoint(IPAddress.Loopback, 9),
                 isStopAndWait: true,
-                CreateItem("a"),
-                CreateItem("b")
+                CreateRandomFileItem("a"),
+                CreateRandomFileItem("b")
             ),
             StringComparison.Ordinal
         );
@@ -133,12 +133,18 @@ public sealed class FileSenderTests : IDisposable
     public void Continues_after_a_stop_and_wait_receiver_rejects_a_file()
     {
         using var receiver = new StopAndWaitReceiverFixture(
-            new InboxOptions(_directories.Destination) { MaxFileSize = 1_000 }
+            new InboxOptions(_directories.DestinationDirectoryPath) { MaxFileSize = 1_000 }
         );
-        var large = new SendItem(_directories.CreateRandomFile("large", 1_001), "large");
+        var large = new SendItem(_directories.CreateRandomSourceFile("large", 1_001), "large");
         Assert.Contains(
             "'" + large.LocalPath + "' is not sent",
-            GetFailureMessage(receiver.LocalEndPoint, isStopAndWait: true, CreateItem("a"), large, CreateItem("b")),
+            RunSenderAndGetFailureMessage(
+                receiver.LocalEndPoint,
+                isStopAndWait: true,
+                CreateRandomFileItem("a"),
+                large,
+                CreateRandomFileItem("b")
+            ),
             StringComparison.Ordinal
         );
         _directories.AssertSameContent("b", "b");
@@ -148,32 +154,32 @@ public sealed class FileSenderTests : IDisposable
     public void Overlong_name_works_in_fast_mode_and_fails_in_stop_and_wait_mode()
     {
         var component = new string('n', 200);
-        var item = CreateItem("a") with { RemoteName = $"{component}/{component}/{component}" };
-        using var receiver = new FastReceiverFixture(_directories.Destination);
+        var item = CreateRandomFileItem("a") with { RemoteName = $"{component}/{component}/{component}" };
+        using var receiver = new FastReceiverFixture(_directories.DestinationDirectoryPath);
         RunSender(receiver.LocalEndPoint, isStopAndWait: false, item);
         _directories.AssertSameContent("a", item.RemoteName);
         Assert.Contains(
             "too long a name for the classic protocol",
-            GetFailureMessage(receiver.LocalEndPoint, isStopAndWait: true, item),
+            RunSenderAndGetFailureMessage(receiver.LocalEndPoint, isStopAndWait: true, item),
             StringComparison.Ordinal
         );
     }
 
     private static SendItem MissingFileItem { get; } = new("missing", "missing");
 
-    private SendItem CreateItem(string path)
+    private SendItem CreateRandomFileItem(string path)
     {
         var name = path[(path.IndexOf('/', StringComparison.Ordinal) + 1)..];
-        return new SendItem(_directories.CreateRandomFile(path, 500), name);
+        return new SendItem(_directories.CreateRandomSourceFile(path, 500), name);
     }
 
-    private string FormatStoredLine(string name) =>
-        $"'{Path.Combine(_directories.Source, name)}' is stored as '{name}'.";
+    private string FormatExpectedFileStoredLine(string name) =>
+        $"'{Path.Combine(_directories.SourceDirectoryPath, name)}' is stored as '{name}'.";
 
     private string[] GetOutputLines() =>
         _output.ToString().Split(Environment.NewLine, StringSplitOptions.RemoveEmptyEntries);
 
-    private string GetFailureMessage(IPEndPoint to, bool isStopAndWait, params SendItem[] items) =>
+    private string RunSenderAndGetFailureMessage(IPEndPoint to, bool isStopAndWait, params SendItem[] items) =>
         Assert.ThrowsAny<CommandException>(() => RunSender(to, isStopAndWait, items)).Message;
 
     private void RunSender(IPEndPoint to, bool isStopAndWait, params SendItem[] items) =>
@@ -187,11 +193,11 @@ public sealed class FileSenderTests : IDisposable
         params SendItem[] items
     )
     {
-        using var port = UdpPort.Open(new IPEndPoint(IPAddress.Loopback, 0));
+        using var port = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
         using var console = new SenderConsole(showStopAndWaitOutput: output is CancelOnLineWriter, output);
         var sender = new FileSender(
             port,
-            to.ToPeer(),
+            to.ToPeerEndPoint(),
             new HostAndPort(to.Address.ToString(), to.Port),
             console,
             json: false

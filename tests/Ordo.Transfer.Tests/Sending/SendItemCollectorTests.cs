@@ -13,7 +13,7 @@ public sealed class SendItemCollectorTests : IDisposable
     [Fact]
     public void Lists_folder_files_sorted_and_prefixed_with_the_folder_name()
     {
-        var folder = CreateFolder("music", "b", "a", "deep/c");
+        var folder = CreateFolderWithFiles("music", "b", "a", "deep/c");
         Assert.Equal(
             ["music/a", "music/b", "music/deep/c"],
             SendItemCollector.FromArguments([folder], all: true).Select(item => item.RemoteName)
@@ -32,14 +32,14 @@ public sealed class SendItemCollectorTests : IDisposable
         Directory.CreateDirectory(_sourceFolder["empty/in/it"]);
         Assert.Equal(
             $"there is no file in '{_sourceFolder["empty"]}': put one there, or leave the folder out.",
-            GetFailureMessage([_sourceFolder["empty"]], all)
+            CollectAndGetFailureMessage([_sourceFolder["empty"]], all)
         );
     }
 
     [Fact]
     public void Rejects_more_files_than_the_session_limit()
     {
-        var folder = CreateFolder("many", "1", "2", "3");
+        var folder = CreateFolderWithFiles("many", "1", "2", "3");
         Assert.Contains(
             "these are 3 files, and one session takes 2",
             Assert
@@ -54,7 +54,7 @@ public sealed class SendItemCollectorTests : IDisposable
     public void Skips_special_files_in_folders_and_rejects_them_as_arguments()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "the type of a file is asked of Linux");
-        var folder = CreateFolder("mixed", "file");
+        var folder = CreateFolderWithFiles("mixed", "file");
         File.CreateSymbolicLink(_sourceFolder["mixed/link"], _sourceFolder["mixed/file"]);
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(_sourceFolder["mixed/socket"]));
@@ -68,12 +68,12 @@ public sealed class SendItemCollectorTests : IDisposable
         );
         Assert.StartsWith(
             $"'{_sourceFolder["mixed/socket"]}' is no regular file",
-            GetFailureMessage([_sourceFolder["mixed/socket"]], all: false),
+            CollectAndGetFailureMessage([_sourceFolder["mixed/socket"]], all: false),
             StringComparison.Ordinal
         );
         Assert.StartsWith(
             "'/dev/null' is no regular file",
-            GetFailureMessage(["/dev/null"], all: true),
+            CollectAndGetFailureMessage(["/dev/null"], all: true),
             StringComparison.Ordinal
         );
     }
@@ -81,10 +81,10 @@ public sealed class SendItemCollectorTests : IDisposable
     [Fact]
     public void Rejects_a_missing_file()
     {
-        Assert.Equal("there is no file ''.", GetFailureMessage([""], all: false));
+        Assert.Equal("there is no file ''.", CollectAndGetFailureMessage([""], all: false));
         Assert.Equal(
             $"there is no file '{_sourceFolder["missing"]}'.",
-            GetFailureMessage([_sourceFolder["missing"]], all: true)
+            CollectAndGetFailureMessage([_sourceFolder["missing"]], all: true)
         );
     }
 
@@ -97,10 +97,10 @@ public sealed class SendItemCollectorTests : IDisposable
         Assert.Equal(component, new SendItem("x", $"{component}/{component}/{component}").StopAndWaitRemoteName);
     }
 
-    private static string GetFailureMessage(string[] arguments, bool all) =>
+    private static string CollectAndGetFailureMessage(string[] arguments, bool all) =>
         Assert.Throws<CommandException>(() => SendItemCollector.FromArguments(arguments, all)).Message;
 
-    private string CreateFolder(string folder, params string[] files)
+    private string CreateFolderWithFiles(string folder, params string[] files)
     {
         foreach (var file in files)
         {

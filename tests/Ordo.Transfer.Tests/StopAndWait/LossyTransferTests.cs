@@ -10,20 +10,20 @@ namespace Ordo.Transfer.Tests.StopAndWait;
 /// </summary>
 public sealed class LossyTransferTests
 {
-    private const int HeaderSize = 8;
+    private const int DataMessageHeaderBytes = 8;
 
     /// <summary>
-    /// Sizes around one datagram and around two, of which the header takes <see cref="HeaderSize"/> bytes.
+    /// Sizes around one datagram and around two, of which the header takes <see cref="DataMessageHeaderBytes"/> bytes.
     /// </summary>
     public static TheoryData<int> FileSizes =>
         [
             0,
             1,
-            1024 - HeaderSize - 1,
-            1024 - HeaderSize,
-            1024 - HeaderSize + 1,
-            (2 * (1024 - HeaderSize)) - 1,
-            2 * (1024 - HeaderSize),
+            1024 - DataMessageHeaderBytes - 1,
+            1024 - DataMessageHeaderBytes,
+            1024 - DataMessageHeaderBytes + 1,
+            (2 * (1024 - DataMessageHeaderBytes)) - 1,
+            2 * (1024 - DataMessageHeaderBytes),
             5_000,
             100_000,
         ];
@@ -34,7 +34,11 @@ public sealed class LossyTransferTests
     {
         foreach (var seed in TestSeed.GetSeeds(20))
         {
-            AssertArrivesIntact(seed, CreateContent(seed, size), StopAndWaitReceiverOptions.DefaultMaxDatagramSize);
+            SimulateAndAssertFileIntact(
+                seed,
+                CreateRandomContent(seed, size),
+                StopAndWaitReceiverOptions.DefaultMaxDatagramSize
+            );
         }
     }
 
@@ -42,21 +46,29 @@ public sealed class LossyTransferTests
     public void Ten_megabyte_file_arrives_intact()
     {
         var seed = (ulong)TestSeed.Get();
-        AssertArrivesIntact(seed, CreateContent(seed, 10_000_000), StopAndWaitReceiverOptions.DefaultMaxDatagramSize);
+        SimulateAndAssertFileIntact(
+            seed,
+            CreateRandomContent(seed, 10_000_000),
+            StopAndWaitReceiverOptions.DefaultMaxDatagramSize
+        );
     }
 
     [Fact]
     public void File_full_of_delimiters_arrives_intact()
     {
         var seed = (ulong)TestSeed.Get();
-        AssertArrivesIntact(seed, Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" | ", 20_000))), 512);
+        SimulateAndAssertFileIntact(
+            seed,
+            Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(" | ", 20_000))),
+            512
+        );
     }
 
     /// <summary>
     /// A file of few messages may come twice: when all of them are late, nothing tells their second transmission from a
     /// client that sends it again.
     /// </summary>
-    private static void AssertArrivesIntact(ulong seed, byte[] content, int bufferSize)
+    private static void SimulateAndAssertFileIntact(ulong seed, byte[] content, int bufferSize)
     {
         var simulation = new LossyTransferSimulation(seed, content, bufferSize);
         var result = simulation.Run();
@@ -76,7 +88,7 @@ public sealed class LossyTransferTests
         );
     }
 
-    private static byte[] CreateContent(ulong seed, int size)
+    private static byte[] CreateRandomContent(ulong seed, int size)
     {
         var random = new SeededRandom(seed);
         var content = new byte[size];

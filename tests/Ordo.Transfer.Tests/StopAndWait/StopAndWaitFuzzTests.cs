@@ -44,14 +44,14 @@ public sealed class StopAndWaitFuzzTests
                 SupportsFastMode = true,
             }
         );
-        var byteBalance = new Dictionary<Peer, long>();
+        var byteBalance = new Dictionary<PeerEndPoint, long>();
         for (var i = 0; i < IterationCount; i++)
         {
-            var from = new Peer(1, (ushort)random.Next(20));
+            var from = new PeerEndPoint(1, (ushort)random.Next(20));
             var datagram = CreateRandomDatagram(random);
             byteBalance[from] = byteBalance.GetValueOrDefault(from) + datagram.Length + 1;
-            harness.AutoCompleteStores = random.NextBool(0.7);
-            harness.HasWriteCapacity = random.NextBool(0.9);
+            harness.AutoCompletesFileWrites = random.NextBool(0.7);
+            harness.HasWriteQueueCapacity = random.NextBool(0.9);
             harness.DeliverDatagram(from, datagram);
             if (random.NextBool(0.02))
             {
@@ -71,7 +71,7 @@ public sealed class StopAndWaitFuzzTests
             );
         }
 
-        harness.CompletePendingStores();
+        harness.CompletePendingFileWrites();
         harness.AdvanceTime(TimeSpan.FromSeconds(4));
         Assert.True(
             (harness.Receiver.SessionCount, harness.Receiver.ScheduledDeadlineCount, harness.OpenFileCount)
@@ -85,13 +85,13 @@ public sealed class StopAndWaitFuzzTests
     public void Sender_survives_random_datagrams()
     {
         var random = new SeededRandom((ulong)TestSeed.Get());
-        var server = new Peer(2, 7600);
+        var server = new PeerEndPoint(2, 7600);
         var completedCount = 0;
         for (var round = 0; round < 500; round++)
         {
             var sender = new StopAndWaitSender(server, "a", random.Next(3000), supportsFastMode: random.NextBool(0.5));
             var now = new Instant(0);
-            var action = sender.SendStartMessage(now);
+            var action = sender.RequestStartMessageSend(now);
             for (
                 var i = 0;
                 i < 100

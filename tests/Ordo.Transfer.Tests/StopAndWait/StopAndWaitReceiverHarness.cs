@@ -9,7 +9,7 @@ namespace Ordo.Transfer.Tests.StopAndWait;
 internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
 {
     private readonly Dictionary<long, (string Name, MemoryStream Bytes)> _openFiles = [];
-    private readonly Queue<long> _pendingStoreSessionIds = new();
+    private readonly Queue<long> _sessionIdsAwaitingFileWrite = new();
 
     public StopAndWaitReceiverHarness(StopAndWaitReceiverOptions? options = null) =>
         Receiver = new StopAndWaitReceiver(options ?? new StopAndWaitReceiverOptions(), this);
@@ -19,13 +19,13 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
     public Instant Now { get; private set; } = new(1_000_000);
 
     /// <summary>Answers that nobody has taken yet.</summary>
-    public Queue<(Peer To, byte[] Datagram)> SentDatagrams { get; } = new();
+    public Queue<(PeerEndPoint To, byte[] Datagram)> SentDatagrams { get; } = new();
 
     /// <summary>Files that stand.</summary>
     public List<(string Name, byte[] Bytes)> StoredFiles { get; } = [];
 
     /// <summary>What was told, in order.</summary>
-    public List<StopAndWaitSessionEvent> Events { get; } = [];
+    public List<StopAndWaitSessionEvent> SessionEvents { get; } = [];
 
     /// <summary>Files that are neither finished nor dropped.</summary>
     public int OpenFileCount => _openFiles.Count;
@@ -33,25 +33,26 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
     /// <summary>How many starts found no room.</summary>
     public int SessionLimitRejectionCount { get; private set; }
 
-    public int UnknownPeerCount { get; private set; }
+    public int UnknownPeerDatagramCount { get; private set; }
 
     /// <summary>Whether the disk answers at once.</summary>
-    public bool AutoCompleteStores { get; set; } = true;
+    public bool AutoCompletesFileWrites { get; set; } = true;
 
     /// <summary>Whether the disk has room for more bytes in its queue.</summary>
-    public bool HasWriteCapacity { get; set; } = true;
+    public bool HasWriteQueueCapacity { get; set; } = true;
 
-    public Func<StopAndWaitStartMessage, bool> ShouldAcceptFile { get; set; } = _ => true;
+    public Func<StopAndWaitStartMessage, bool> AcceptFilePredicate { get; set; } = _ => true;
 
     /// <summary>Hands a message to the machine.</summary>
-    public void DeliverDatagram(Peer from, string message) => DeliverDatagram(from, Encoding.UTF8.GetBytes(message));
+    public void DeliverDatagram(PeerEndPoint from, string message) =>
+        DeliverDatagram(from, Encoding.UTF8.GetBytes(message));
 
-    public void DeliverDatagram(Peer from, ReadOnlySpan<byte> datagram)
+    public void DeliverDatagram(PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
         Receiver.HandleDatagram(Now, from, datagram);
-        if (AutoCompleteStores)
+        if (AutoCompletesFileWrites)
         {
-            CompletePendingStores();
+            CompletePendingFileWrites();
         }
     }
 
@@ -60,9 +61,9 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
 
     public void AdvanceTimeTo(Instant end)
     {
-        while (Receiver.Deadline <= end)
+        while (Receiver.NextTickAt <= end)
         {
-            Now = Instant.Max(Now, Receiver.Deadline);
+            Now = Instant.Max(Now, Receiver.NextTickAt);
             Receiver.Tick(Now);
         }
 
@@ -71,9 +72,9 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
     }
 
     /// <summary>The disk has finished what it was to finish.</summary>
-    public void CompletePendingStores()
+    public void CompletePendingFileWrites()
     {
-        while (_pendingStoreSessionIds.TryDequeue(out var sessionId))
+        while (_sessionIdsAwaitingFileWrite.TryDequeue(out var sessionId))
         {
             if (_openFiles.Remove(sessionId, out var file))
             {
@@ -102,12 +103,12 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
         return responses;
     }
 
-    void IStopAndWaitReceiverEffects.SendDatagram(Peer to, ReadOnlySpan<byte> datagram) =>
+    void IStopAndWaitReceiverEffects.SendDatagram(PeerEndPoint to, ReadOnlySpan<byte> datagram) =>
         SentDatagrams.Enqueue((to, datagram.ToArray()));
 
-    bool IStopAndWaitReceiverEffects.TryBeginFile(long sessionId, Peer from, StopAndWaitStartMessage start)
+    bool IStopAndWaitReceiverEffects.TryBeginFile(long sessionId, PeerEndPoint from, StopAndWaitStartMessage start)
     {
-        if (!ShouldAcceptFile(start))
+        if (!AcceptFilePredicate(start))
         {
             return false;
         }
@@ -118,7 +119,7 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
 
     bool IStopAndWaitReceiverEffects.TryWriteFileData(long sessionId, ReadOnlySpan<byte> bytes)
     {
-        if (!HasWriteCapacity)
+        if (!HasWriteQueueCapacity)
         {
             return false;
         }
@@ -127,19 +128,19 @@ internal sealed class StopAndWaitReceiverHarness : IStopAndWaitReceiverEffects
         return true;
     }
 
-    void IStopAndWaitReceiverEffects.FinishFile(long sessionId) => _pendingStoreSessionIds.Enqueue(sessionId);
+    void IStopAndWaitReceiverEffects.FinishFile(long sessionId) => _sessionIdsAwaitingFileWrite.Enqueue(sessionId);
 
     void IStopAndWaitReceiverEffects.DiscardFile(long sessionId) =>
         Assert.True(_openFiles.Remove(sessionId), "It drops what there is not.");
 
     void IStopAndWaitReceiverEffects.ReportSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
-    ) => Events.Add(sessionEvent);
+    ) => SessionEvents.Add(sessionEvent);
 
-    void IStopAndWaitReceiverEffects.ReportSessionLimitReached(Peer from) => SessionLimitRejectionCount++;
+    void IStopAndWaitReceiverEffects.ReportSessionLimitReached(PeerEndPoint from) => SessionLimitRejectionCount++;
 
-    void IStopAndWaitReceiverEffects.ReportUnknownPeer(Peer from) => UnknownPeerCount++;
+    void IStopAndWaitReceiverEffects.ReportUnknownPeer(PeerEndPoint from) => UnknownPeerDatagramCount++;
 }

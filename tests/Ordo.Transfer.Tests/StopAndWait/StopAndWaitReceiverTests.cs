@@ -6,21 +6,21 @@ namespace Ordo.Transfer.Tests.StopAndWait;
 /// <summary>The sessions of the receiving half.</summary>
 public sealed class StopAndWaitReceiverTests
 {
-    private static readonly Peer ClientA = new(1, 5000);
-    private static readonly Peer ClientB = new(1, 5001);
+    private static readonly PeerEndPoint ClientA = new(1, 5000);
+    private static readonly PeerEndPoint ClientB = new(1, 5001);
 
     private readonly StopAndWaitReceiverHarness _harness = new();
 
     [Fact]
     public void Acknowledges_each_data_message()
     {
-        StartSession(ClientA, "s | 0 | a | 5");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 5");
         DeliverAndAssertResponses(ClientA, "d | 1 | ab |", "a | 2");
         DeliverAndAssertResponses(ClientA, "d | 2 | d", "a | 3");
-        AssertStored("a", "ab |d");
+        AssertSingleStoredFile("a", "ab |d");
         Assert.Equal(
             [StopAndWaitSessionEvent.Started, StopAndWaitSessionEvent.Progress, StopAndWaitSessionEvent.Progress],
-            _harness.Events
+            _harness.SessionEvents
         );
     }
 
@@ -30,124 +30,124 @@ public sealed class StopAndWaitReceiverTests
         DeliverAndAssertResponses(ClientA, "s | 41 | a | 2", "a | 42 | 1024");
         DeliverAndAssertResponses(ClientA, "d | 42 | x", "a | 43");
         DeliverAndAssertResponses(ClientA, "d | 43 | y", "a | 44");
-        AssertStored("a", "xy");
+        AssertSingleStoredFile("a", "xy");
     }
 
     [Fact]
     public void Acknowledges_an_empty_file_only_after_it_is_stored()
     {
-        _harness.AutoCompleteStores = false;
+        _harness.AutoCompletesFileWrites = false;
         DeliverAndAssertResponses(ClientA, "s | 0 | a | 0");
         DeliverAndAssertResponses(ClientA, "s | 0 | a | 0");
-        _harness.CompletePendingStores();
+        _harness.CompletePendingFileWrites();
         Assert.Equal(["a | 1 | 1024"], _harness.DrainResponses());
         DeliverAndAssertResponses(ClientA, "s | 0 | a | 0", "a | 1 | 1024");
-        AssertStored("a", "");
+        AssertSingleStoredFile("a", "");
     }
 
     [Fact]
     public void Acknowledges_the_last_message_only_after_the_file_is_stored()
     {
-        _harness.AutoCompleteStores = false;
-        StartSession(ClientA, "s | 0 | a | 2");
+        _harness.AutoCompletesFileWrites = false;
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         DeliverAndAssertResponses(ClientA, "d | 2 | y");
         DeliverAndAssertResponses(ClientA, "d | 2 | y");
         _harness.AdvanceTime(TimeSpan.FromSeconds(10));
         Assert.Empty(_harness.DrainResponses());
-        _harness.CompletePendingStores();
+        _harness.CompletePendingFileWrites();
         Assert.Equal(["a | 3"], _harness.DrainResponses());
-        AssertStored("a", "xy");
+        AssertSingleStoredFile("a", "xy");
     }
 
     [Fact]
     public void Disk_failure_ends_only_the_affected_session()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         _harness.FailOpenFiles();
-        StartSession(ClientB, "s | 0 | b | 1");
+        DeliverStartAndAssertAck(ClientB, "s | 0 | b | 1");
         DeliverAndAssertResponses(ClientA, "d | 2 | y");
         DeliverAndAssertResponses(ClientB, "d | 1 | z", "a | 2");
-        AssertStored("b", "z");
-        Assert.Equal(1, _harness.UnknownPeerCount);
+        AssertSingleStoredFile("b", "z");
+        Assert.Equal(1, _harness.UnknownPeerDatagramCount);
     }
 
     [Fact]
     public void Does_not_acknowledge_data_while_the_write_queue_is_full()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
-        _harness.HasWriteCapacity = false;
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
+        _harness.HasWriteQueueCapacity = false;
         DeliverAndAssertResponses(ClientA, "d | 1 | xy");
-        _harness.HasWriteCapacity = true;
+        _harness.HasWriteQueueCapacity = true;
         DeliverAndAssertResponses(ClientA, "d | 1 | xy", "a | 2");
-        AssertStored("a", "xy");
+        AssertSingleStoredFile("a", "xy");
     }
 
     [Fact]
     public void Discards_out_of_order_data_and_acks_the_expected_sequence()
     {
-        StartSession(ClientA, "s | 0 | a | 3");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 3");
         DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 1");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         DeliverAndAssertResponses(ClientA, "d | 9 | q", "a | 2");
         DeliverAndAssertResponses(ClientA, "d | 2 | yz", "a | 3");
-        AssertStored("a", "xyz");
-        Assert.Single(_harness.Events, StopAndWaitSessionEvent.DuplicateReceived);
+        AssertSingleStoredFile("a", "xyz");
+        Assert.Single(_harness.SessionEvents, StopAndWaitSessionEvent.DuplicateReceived);
     }
 
     [Fact]
     public void Never_stores_more_than_the_declared_size()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | xyz", "a | 2");
-        AssertStored("a", "xy");
+        AssertSingleStoredFile("a", "xy");
     }
 
     [Fact]
     public void Repeated_start_before_data_gets_the_same_ack()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | xy", "a | 2");
-        AssertStored("a", "xy");
-        Assert.Single(_harness.Events, StopAndWaitSessionEvent.Started);
+        AssertSingleStoredFile("a", "xy");
+        Assert.Single(_harness.SessionEvents, StopAndWaitSessionEvent.Started);
     }
 
     [Fact]
     public void Duplicated_start_does_not_abort_a_transfer()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         DeliverAndAssertResponses(ClientA, "s | 0 | a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.3));
         DeliverAndAssertResponses(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 3");
-        AssertStored("a", "xy");
+        AssertSingleStoredFile("a", "xy");
     }
 
     [Fact]
     public void Client_restart_on_the_same_port_replaces_its_session()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         DeliverAndAssertResponses(ClientA, "s | 0 | a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.5));
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | yz", "a | 2");
-        AssertStored("a", "yz");
+        AssertSingleStoredFile("a", "yz");
     }
 
     [Fact]
     public void Different_start_replaces_the_session_immediately()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
-        StartSession(ClientA, "s | 0 | b | 1");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | b | 1");
         Assert.Equal(1, _harness.Receiver.SessionCount);
         DeliverAndAssertResponses(ClientA, "d | 1 | y", "a | 2");
-        AssertStored("b", "y");
+        AssertSingleStoredFile("b", "y");
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class StopAndWaitReceiverTests
         var harness = new StopAndWaitReceiverHarness(
             new StopAndWaitReceiverOptions { MaxSessions = 3, SupportsFastMode = true }
         );
-        harness.Receiver.FastSessionCount = 2;
+        harness.Receiver.FastModeSessionCount = 2;
         harness.DeliverDatagram(ClientA, "s | 0 | a | 5");
         harness.DeliverDatagram(ClientB, "s | 0 | b | 5");
         harness.DeliverDatagram(ClientB, "s | 0 | b | 05");
@@ -172,38 +172,38 @@ public sealed class StopAndWaitReceiverTests
     {
         for (var i = 0; i < 100; i++)
         {
-            StartSession(ClientA, $"s | 0 | {"ab"[i % 2]} | 2");
+            DeliverStartAndAssertAck(ClientA, $"s | 0 | {"ab"[i % 2]} | 2");
             _harness.AdvanceTime(TimeSpan.FromMilliseconds(1));
         }
 
         Assert.Equal((1, 1), (_harness.Receiver.SessionCount, _harness.Receiver.ScheduledDeadlineCount));
         Assert.Equal(
             _harness.Now + (StopAndWaitReceiver.IdleTimeout - TimeSpan.FromMilliseconds(1)),
-            _harness.Receiver.Deadline
+            _harness.Receiver.NextTickAt
         );
     }
 
     [Fact]
     public void Session_expires_after_a_slow_disk_write_completes()
     {
-        _harness.AutoCompleteStores = false;
-        StartSession(ClientA, "s | 0 | a | 1");
+        _harness.AutoCompletesFileWrites = false;
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 1");
         DeliverAndAssertResponses(ClientA, "d | 1 | x");
         Assert.Equal(0, _harness.Receiver.ScheduledDeadlineCount);
         _harness.AdvanceTime(StopAndWaitReceiver.IdleTimeout * 2);
-        _harness.CompletePendingStores();
+        _harness.CompletePendingFileWrites();
         Assert.Equal((1, 1), (_harness.Receiver.SessionCount, _harness.Receiver.ScheduledDeadlineCount));
-        _harness.AdvanceTime(StopAndWaitReceiver.LingerTime);
+        _harness.AdvanceTime(StopAndWaitReceiver.FinishedSessionLingerTime);
         Assert.Equal((0, 0), (_harness.Receiver.SessionCount, _harness.Receiver.ScheduledDeadlineCount));
     }
 
     [Fact]
     public void New_session_still_acks_the_last_message_of_the_previous_one()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 3");
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         DeliverAndAssertResponses(ClientA, "d | 2 | y", "a | 3");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         DeliverAndAssertResponses(ClientA, "d | 2 | z", "a | 3");
@@ -216,43 +216,43 @@ public sealed class StopAndWaitReceiverTests
     [Fact]
     public void Session_replaced_during_a_disk_write_sends_no_final_ack()
     {
-        _harness.AutoCompleteStores = false;
-        StartSession(ClientA, "s | 0 | a | 1");
+        _harness.AutoCompletesFileWrites = false;
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 1");
         DeliverAndAssertResponses(ClientA, "d | 1 | x");
-        StartSession(ClientA, "s | 0 | b | 2");
-        _harness.CompletePendingStores();
+        DeliverStartAndAssertAck(ClientA, "s | 0 | b | 2");
+        _harness.CompletePendingFileWrites();
         Assert.Empty(_harness.DrainResponses());
-        AssertStored("a", "x");
+        AssertSingleStoredFile("a", "x");
     }
 
     [Fact]
     public void Acknowledges_a_duplicate_last_message_for_one_second()
     {
-        StartSession(ClientA, "s | 0 | a | 1");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 1");
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.999));
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.001));
         DeliverAndAssertResponses(ClientA, "d | 1 | x");
-        Assert.Equal((1, 0), (_harness.UnknownPeerCount, _harness.Receiver.SessionCount));
+        Assert.Equal((1, 0), (_harness.UnknownPeerDatagramCount, _harness.Receiver.SessionCount));
     }
 
     [Fact]
     public void Idle_client_times_out_after_three_seconds_despite_other_traffic()
     {
-        StartSession(ClientA, "s | 0 | a | 2");
+        DeliverStartAndAssertAck(ClientA, "s | 0 | a | 2");
         _harness.AdvanceTime(TimeSpan.FromSeconds(2));
         DeliverAndAssertResponses(ClientA, "d | 1 | x", "a | 2");
-        StartSession(ClientB, "s | 0 | b | 1000");
+        DeliverStartAndAssertAck(ClientB, "s | 0 | b | 1000");
         for (var sequence = 1; sequence < 30; sequence++)
         {
             _harness.AdvanceTime(TimeSpan.FromSeconds(0.1));
             DeliverAndAssertResponses(ClientB, $"d | {sequence} | x", $"a | {sequence + 1}");
         }
 
-        Assert.DoesNotContain(StopAndWaitSessionEvent.TimedOut, _harness.Events);
+        Assert.DoesNotContain(StopAndWaitSessionEvent.TimedOut, _harness.SessionEvents);
         _harness.AdvanceTime(TimeSpan.FromSeconds(0.1));
-        Assert.Single(_harness.Events, StopAndWaitSessionEvent.TimedOut);
+        Assert.Single(_harness.SessionEvents, StopAndWaitSessionEvent.TimedOut);
         Assert.Equal((1, 1), (_harness.Receiver.SessionCount, _harness.OpenFileCount));
         DeliverAndAssertResponses(ClientA, "d | 2 | y");
         Assert.Empty(_harness.StoredFiles);
@@ -272,10 +272,10 @@ public sealed class StopAndWaitReceiverTests
     [Fact]
     public void Rejected_start_gets_no_response()
     {
-        _harness.ShouldAcceptFile = start => start.FileName != "..";
+        _harness.AcceptFilePredicate = start => start.FileName != "..";
         DeliverAndAssertResponses(ClientA, "s | 0 | .. | 9");
         DeliverAndAssertResponses(ClientA, "d | 1 | x");
-        Assert.Equal((0, 1), (_harness.Receiver.SessionCount, _harness.UnknownPeerCount));
+        Assert.Equal((0, 1), (_harness.Receiver.SessionCount, _harness.UnknownPeerDatagramCount));
     }
 
     [Fact]
@@ -312,7 +312,7 @@ public sealed class StopAndWaitReceiverTests
         harness.DeliverDatagram(ClientA, start);
         Assert.Equal([expectedAck], harness.DrainResponses());
         Assert.Empty(harness.StoredFiles);
-        harness.Receiver.HandOffToFastMode(ClientA);
+        harness.Receiver.DropHalfOpenSessionForFastMode(ClientA);
         Assert.Equal((0, 0), (harness.Receiver.SessionCount, harness.OpenFileCount));
     }
 
@@ -326,15 +326,16 @@ public sealed class StopAndWaitReceiverTests
         Assert.Single(harness.StoredFiles);
     }
 
-    private void StartSession(Peer from, string start) => DeliverAndAssertResponses(from, start, "a | 1 | 1024");
+    private void DeliverStartAndAssertAck(PeerEndPoint from, string start) =>
+        DeliverAndAssertResponses(from, start, "a | 1 | 1024");
 
-    private void DeliverAndAssertResponses(Peer from, string message, params string[] expectedResponses)
+    private void DeliverAndAssertResponses(PeerEndPoint from, string message, params string[] expectedResponses)
     {
         _harness.DeliverDatagram(from, message);
         Assert.Equal(expectedResponses, _harness.DrainResponses());
     }
 
-    private void AssertStored(string name, string content)
+    private void AssertSingleStoredFile(string name, string content)
     {
         var file = Assert.Single(_harness.StoredFiles);
         Assert.Equal((name, content), (file.Name, System.Text.Encoding.UTF8.GetString(file.Bytes)));

@@ -5,22 +5,22 @@ namespace Ordo.Transfer.Tests.Storage;
 /// <summary>The directory of received files.</summary>
 public sealed class InboxTests : IDisposable
 {
-    private readonly TemporaryFolder _directory = new();
+    private readonly TemporaryFolder _tempFolder = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose() => _tempFolder.Dispose();
 
     [Fact]
     public void Creates_a_missing_directory_and_its_parents()
     {
-        Inbox.Open(new InboxOptions(_directory["a/b"]));
-        Assert.True(Directory.Exists(_directory["a/b"]));
+        Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_tempFolder["a/b"]));
+        Assert.True(Directory.Exists(_tempFolder["a/b"]));
     }
 
     [Fact]
     public void Throws_if_the_directory_cannot_be_created()
     {
-        File.WriteAllText(_directory["a"], "");
-        Assert.ThrowsAny<IOException>(() => Inbox.Open(new InboxOptions(_directory["a/b"])));
+        File.WriteAllText(_tempFolder["a"], "");
+        Assert.ThrowsAny<IOException>(() => Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_tempFolder["a/b"])));
     }
 
     [Fact]
@@ -29,33 +29,33 @@ public sealed class InboxTests : IDisposable
         var inbox = OpenInbox();
         using var partial = inbox.CreatePartialFile("a.txt", "0123");
         partial.Write(0, "abc"u8);
-        Assert.Equal([".a.txt.0123.ordo-part"], _directory.FileAndFolderNames);
-        Assert.Equal("a.txt", inbox.PublishFile(partial, "a.txt"));
-        Assert.Equal(["a.txt"], _directory.FileAndFolderNames);
-        Assert.Equal("abc", File.ReadAllText(_directory["a.txt"]));
+        Assert.Equal([".a.txt.0123.ordo-part"], _tempFolder.FileAndFolderNames);
+        Assert.Equal("a.txt", inbox.CommitPartialFile(partial, "a.txt"));
+        Assert.Equal(["a.txt"], _tempFolder.FileAndFolderNames);
+        Assert.Equal("abc", File.ReadAllText(_tempFolder["a.txt"]));
     }
 
     [Fact]
     public void Appends_the_next_free_number_if_the_name_exists()
     {
         var inbox = OpenInbox();
-        File.WriteAllText(_directory["a"], "old");
-        Directory.CreateDirectory(_directory["a.1"]);
-        File.CreateSymbolicLink(_directory["a.2"], "nowhere");
+        File.WriteAllText(_tempFolder["a"], "old");
+        Directory.CreateDirectory(_tempFolder["a.1"]);
+        File.CreateSymbolicLink(_tempFolder["a.2"], "nowhere");
         Assert.Equal("a.3", CreateAndPublishFile(inbox, "a"));
         Assert.Equal("a.4", CreateAndPublishFile(inbox, "a"));
-        Assert.Equal("old", File.ReadAllText(_directory["a"]));
+        Assert.Equal("old", File.ReadAllText(_tempFolder["a"]));
     }
 
     [Fact]
     public void Overwrite_replaces_a_file_but_never_a_directory()
     {
-        var inbox = OpenInbox(new InboxOptions(_directory.Path) { Overwrite = true, Fsync = true });
-        File.WriteAllText(_directory["a"], "old");
-        Directory.CreateDirectory(_directory["b"]);
+        var inbox = OpenInbox(new InboxOptions(_tempFolder.Path) { Overwrite = true, Fsync = true });
+        File.WriteAllText(_tempFolder["a"], "old");
+        Directory.CreateDirectory(_tempFolder["b"]);
         Assert.Equal("a", CreateAndPublishFile(inbox, "a"));
         Assert.Equal("b.1", CreateAndPublishFile(inbox, "b"));
-        Assert.Equal("new", File.ReadAllText(_directory["a"]));
+        Assert.Equal("new", File.ReadAllText(_tempFolder["a"]));
     }
 
     [Fact]
@@ -63,10 +63,10 @@ public sealed class InboxTests : IDisposable
     {
         using var outside = new TemporaryFolder();
         File.WriteAllText(outside["secret"], "secret");
-        File.CreateSymbolicLink(_directory["a"], outside["secret"]);
-        Directory.CreateSymbolicLink(_directory["folder"], outside.Path);
+        File.CreateSymbolicLink(_tempFolder["a"], outside["secret"]);
+        Directory.CreateSymbolicLink(_tempFolder["folder"], outside.Path);
         Assert.Equal("a.1", CreateAndPublishFile(OpenInbox(), "a"));
-        var overwritingInbox = OpenInbox(new InboxOptions(_directory.Path) { Overwrite = true });
+        var overwritingInbox = OpenInbox(new InboxOptions(_tempFolder.Path) { Overwrite = true });
         Assert.Equal("a", CreateAndPublishFile(overwritingInbox, "a"));
         Assert.Throws<IOException>(() => CreateAndPublishFile(overwritingInbox, "folder", "b"));
         Assert.Equal("secret", File.ReadAllText(outside["secret"]));
@@ -77,7 +77,7 @@ public sealed class InboxTests : IDisposable
     public void Creates_subfolders()
     {
         Assert.Equal(Path.Combine("x", "y", "a"), CreateAndPublishFile(OpenInbox(), "x", "y", "a"));
-        Assert.Equal("new", File.ReadAllText(_directory["x/y/a"]));
+        Assert.Equal("new", File.ReadAllText(_tempFolder["x/y/a"]));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class InboxTests : IDisposable
             names.Add(CreateAndPublishFile(inbox, "a"))
         );
         Assert.Equal(40, names.Distinct(StringComparer.Ordinal).Count());
-        Assert.Equal(names.Order(StringComparer.Ordinal), _directory.FileAndFolderNames);
+        Assert.Equal(names.Order(StringComparer.Ordinal), _tempFolder.FileAndFolderNames);
     }
 
     [Fact]
@@ -104,19 +104,19 @@ public sealed class InboxTests : IDisposable
     [Fact]
     public void Open_removes_only_stale_partial_files()
     {
-        File.WriteAllText(_directory[".old.01.ordo-part"], "");
-        File.WriteAllText(_directory[".new.02.ordo-part"], "");
-        File.WriteAllText(_directory[".hidden"], "");
+        File.WriteAllText(_tempFolder[".old.01.ordo-part"], "");
+        File.WriteAllText(_tempFolder[".new.02.ordo-part"], "");
+        File.WriteAllText(_tempFolder[".hidden"], "");
         foreach (var name in new[] { ".old.01.ordo-part", ".hidden" })
         {
             File.SetLastWriteTimeUtc(
-                _directory[name],
+                _tempFolder[name],
                 DateTime.UtcNow - InboxOptions.StalePartialFileAge - TimeSpan.FromMinutes(1)
             );
         }
 
         OpenInbox();
-        Assert.Equal([".hidden", ".new.02.ordo-part"], _directory.FileAndFolderNames);
+        Assert.Equal([".hidden", ".new.02.ordo-part"], _tempFolder.FileAndFolderNames);
     }
 
     [Fact]
@@ -150,14 +150,14 @@ public sealed class InboxTests : IDisposable
     public void IsSameFile_detects_a_renamed_or_replaced_file()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "needs statx");
-        File.WriteAllText(_directory["a"], "");
-        using var handle = File.OpenHandle(_directory["a"], FileMode.Open, FileAccess.ReadWrite);
-        Assert.True(FileStatus.IsSameFile(_directory["a"], handle));
-        File.Move(_directory["a"], _directory["b"]);
-        Assert.False(FileStatus.IsSameFile(_directory["a"], handle));
-        File.WriteAllText(_directory["a"], "");
-        Assert.False(FileStatus.IsSameFile(_directory["a"], handle));
-        Assert.True(FileStatus.IsSameFile(_directory["b"], handle));
+        File.WriteAllText(_tempFolder["a"], "");
+        using var handle = File.OpenHandle(_tempFolder["a"], FileMode.Open, FileAccess.ReadWrite);
+        Assert.True(FileStatus.IsSameFile(_tempFolder["a"], handle));
+        File.Move(_tempFolder["a"], _tempFolder["b"]);
+        Assert.False(FileStatus.IsSameFile(_tempFolder["a"], handle));
+        File.WriteAllText(_tempFolder["a"], "");
+        Assert.False(FileStatus.IsSameFile(_tempFolder["a"], handle));
+        Assert.True(FileStatus.IsSameFile(_tempFolder["b"], handle));
     }
 
     [Fact]
@@ -181,55 +181,58 @@ public sealed class InboxTests : IDisposable
     {
         const string OtherFileSystemPath = "/dev/shm";
         Prerequisite.Require(Directory.Exists(OtherFileSystemPath), "a second file system at /dev/shm");
-        File.WriteAllText(_directory["a"], "abc");
+        File.WriteAllText(_tempFolder["a"], "abc");
         var destination = Path.Combine(OtherFileSystemPath, $"ordo-transfer-{Guid.NewGuid():N}");
         Assert.Contains(
             "another file system",
-            Assert.Throws<IOException>(() => AtomicRename.TryMove(_directory["a"], destination)).Message,
+            Assert
+                .Throws<IOException>(() => AtomicRename.TryMoveWithoutOverwrite(_tempFolder["a"], destination))
+                .Message,
             StringComparison.Ordinal
         );
         Assert.Contains(
             "another file system",
-            Assert.Throws<IOException>(() => AtomicRename.Replace(_directory["a"], destination)).Message,
+            Assert.Throws<IOException>(() => AtomicRename.Replace(_tempFolder["a"], destination)).Message,
             StringComparison.Ordinal
         );
         Assert.False(File.Exists(destination));
-        Assert.Equal("abc", File.ReadAllText(_directory["a"]));
+        Assert.Equal("abc", File.ReadAllText(_tempFolder["a"]));
     }
 
     [Fact]
     public void Publish_flushes_every_parent_folder_when_fsync_is_on()
     {
         var flushed = new List<string>();
-        var inbox = OpenInbox(new InboxOptions(_directory.Path) { Fsync = true, FlushFolder = flushed.Add });
+        var inbox = OpenInbox(new InboxOptions(_tempFolder.Path) { Fsync = true, FlushFolder = flushed.Add });
         CreateAndPublishFile(inbox, "x", "y", "a");
-        Assert.Equal([_directory.Path, _directory["x"], _directory["x/y"]], flushed);
+        Assert.Equal([_tempFolder.Path, _tempFolder["x"], _tempFolder["x/y"]], flushed);
     }
 
     [Fact]
     public void Reservation_respects_the_max_file_size_and_free_space()
     {
-        var inbox = OpenInbox(new InboxOptions(_directory.Path) { MaxFileSize = 100 });
+        var inbox = OpenInbox(new InboxOptions(_tempFolder.Path) { MaxFileSize = 100 });
         Assert.True(inbox.TryReserveDiskSpace(100, out _));
         Assert.False(inbox.TryReserveDiskSpace(101, out var sizeError));
         Assert.Equal("it has 101 bytes, allowed are 100", sizeError);
 
-        var freeSpace = new DriveInfo(_directory.Path).AvailableFreeSpace;
-        var noMarginInbox = OpenInbox(new InboxOptions(_directory.Path) { MinFreeSpace = 0 });
+        var freeSpace = new DriveInfo(_tempFolder.Path).AvailableFreeSpace;
+        var noMarginInbox = OpenInbox(new InboxOptions(_tempFolder.Path) { MinFreeSpace = 0 });
         Assert.True(noMarginInbox.TryReserveDiskSpace(freeSpace / 2, out var error), error);
         Assert.False(noMarginInbox.TryReserveDiskSpace(freeSpace, out error));
         Assert.Contains("the disk has no room", error, StringComparison.Ordinal);
-        noMarginInbox.ReleaseDiskSpace(freeSpace / 2);
+        noMarginInbox.ReleaseDiskReservation(freeSpace / 2);
         Assert.True(noMarginInbox.TryReserveDiskSpace(freeSpace / 2, out error), error);
     }
 
-    private Inbox OpenInbox(InboxOptions? options = null) => Inbox.Open(options ?? new InboxOptions(_directory.Path));
+    private Inbox OpenInbox(InboxOptions? options = null) =>
+        Inbox.OpenAndRemoveStaleFiles(options ?? new InboxOptions(_tempFolder.Path));
 
     private static string CreateAndPublishFile(Inbox inbox, params string[] components)
     {
         using var partial = inbox.CreatePartialFile(components[^1], Guid.NewGuid().ToString("N"));
         partial.Write(0, "new"u8);
-        return inbox.PublishFile(partial, components);
+        return inbox.CommitPartialFile(partial, components);
     }
 
     [Fact]
@@ -244,8 +247,8 @@ public sealed class InboxTests : IDisposable
     [Fact]
     public void Reservation_fails_without_throwing_if_the_directory_is_deleted()
     {
-        var inbox = Inbox.Open(new InboxOptions(_directory["gone"]));
-        Directory.Delete(_directory["gone"]);
+        var inbox = Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_tempFolder["gone"]));
+        Directory.Delete(_tempFolder["gone"]);
         Assert.False(inbox.DiskSpaceTracker.TryReserve(1, existingBytes: 0, out var error, out var senderMessage));
         Assert.NotEmpty(error);
         Assert.Equal("its directory is not there", senderMessage);

@@ -63,7 +63,7 @@ public sealed class IntegerParserTests
     [Fact]
     public void Rejects_text_longer_than_the_max_length()
     {
-        var text = new string('0', IntegerParser.MaxLength);
+        var text = new string('0', IntegerParser.MaxTextLength);
         Assert.True(IntegerParser.TryParse(text, out BigInteger _));
         Assert.True(IntegerParser.TryParse(text, out long _));
         Assert.False(IntegerParser.TryParse(text + "0", out BigInteger _));

@@ -40,7 +40,7 @@ public sealed class MontgomeryArithmeticTests
         Assert.Equal(MontgomeryRadix % modulus, montgomery.One);
         Assert.Equal(montgomery.ToMontgomeryForm(modulus - 1), montgomery.MinusOne);
         Assert.Equal(montgomery.One, montgomery.Multiply(montgomery.MinusOne, montgomery.MinusOne));
-        Assert.Equal(1UL, unchecked(modulus * MontgomeryArithmetic.ComputeInverse(modulus)));
+        Assert.Equal(1UL, unchecked(modulus * MontgomeryArithmetic.ComputeInverseModTwoPow64(modulus)));
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class PrimalityTests
     /// </summary>
     private static readonly ulong[] ReferenceMillerRabinBases = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
 
-    private static Arbitrary<ulong> ArbitraryNumbers { get; } =
+    private static Arbitrary<ulong> RandomUInt64Generator { get; } =
         Gen.Choose(0, int.MaxValue)
             .Two()
             .Select(halves => ((ulong)halves.Item1 << 33) ^ (ulong)halves.Item2)
@@ -96,7 +96,7 @@ public sealed class PrimalityTests
     [Fact]
     public void Matches_two_other_algorithms_for_64_bit_numbers()
     {
-        Prop.ForAll(ArbitraryNumbers, start => Enumerable
+        Prop.ForAll(RandomUInt64Generator, start => Enumerable
                     .Range(0, 50)
                     .All(step =>
                     {
@@ -105,7 +105,7 @@ public sealed class PrimalityTests
                         return number < 41
                             || (
                                 isPrime == MillerRabin.PassesAllBases(number, ReferenceMillerRabinBases)
-                                && isPrime == BailliePsw.IsProbablePrime(number, NeverStop)
+                                && isPrime == BailliePsw.IsProbablePrime(number, NeverRequestCancellation)
                             );
                     }))
             .CheckWithTestSeed();
@@ -117,14 +117,14 @@ public sealed class PrimalityTests
         var isPrime = ReferencePrimality.SieveUpTo(100_000);
         for (var number = 3; number < isPrime.Length; number += 2)
         {
-            Assert.True(isPrime[number] == BailliePsw.IsProbablePrime(number, NeverStop), $"{number}");
+            Assert.True(isPrime[number] == BailliePsw.IsProbablePrime(number, NeverRequestCancellation), $"{number}");
         }
     }
 
     [Fact]
     public void Product_of_two_primes_is_not_prime()
     {
-        Prop.ForAll(ArbitraryNumbers, ArbitraryNumbers, (left, right) =>
+        Prop.ForAll(RandomUInt64Generator, RandomUInt64Generator, (left, right) =>
             {
                 var (first, second) = (FindNextPrime(left), FindNextPrime(right));
                 return !Primality.IsPrime((BigInteger)first * second) && !Primality.IsPrime((BigInteger)first * first);
@@ -156,5 +156,5 @@ public sealed class PrimalityTests
         return number;
     }
 
-    private static bool NeverStop() => false;
+    private static bool NeverRequestCancellation() => false;
 }

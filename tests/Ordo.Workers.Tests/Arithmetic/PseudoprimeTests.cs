@@ -9,7 +9,7 @@ namespace Ordo.Workers.Tests.Arithmetic;
 /// </summary>
 public sealed class PseudoprimeTests
 {
-    private const int SearchLimit = 200_000;
+    private const int PseudoprimeSearchUpperBound = 200_000;
 
     [Fact]
     public void Carmichael_numbers_are_not_prime()
@@ -57,7 +57,8 @@ public sealed class PseudoprimeTests
         Assert.Equal(table, GetOddComposites().Where(number => MillerRabin.PassesAllBases((ulong)number, [2])));
         Assert.Equal(
             table,
-            GetOddComposites().Where(number => BailliePsw.IsStrongProbablePrimeBase2(number, NeverStop) == true)
+            GetOddComposites()
+                .Where(number => BailliePsw.IsStrongProbablePrimeBase2(number, NeverRequestCancellation) == true)
         );
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
     }
@@ -95,7 +96,8 @@ public sealed class PseudoprimeTests
         ];
         Assert.Equal(
             table,
-            GetOddComposites().Where(number => StrongLucasPrimality.IsProbablePrime(number, NeverStop) == true)
+            GetOddComposites()
+                .Where(number => StrongLucasPrimality.IsProbablePrime(number, NeverRequestCancellation) == true)
         );
         Assert.All(table, number => Assert.False(Primality.IsPrime(number)));
     }
@@ -113,7 +115,7 @@ public sealed class PseudoprimeTests
         ulong[] primes = [2, 3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37];
         Assert.True(MillerRabin.PassesAllBases(number, primes.AsSpan(0, baseCount)));
         Assert.False(Primality.IsPrime(number));
-        Assert.False(BailliePsw.IsProbablePrime(number, NeverStop));
+        Assert.False(BailliePsw.IsProbablePrime(number, NeverRequestCancellation));
     }
 
     [Fact]
@@ -130,9 +132,11 @@ public sealed class PseudoprimeTests
 
     private static IEnumerable<int> GetOddComposites()
     {
-        var isPrime = ReferencePrimality.SieveUpTo(SearchLimit);
-        return Enumerable.Range(9, SearchLimit - 9).Where(number => number % 2 != 0 && !isPrime[number]);
+        var isPrime = ReferencePrimality.SieveUpTo(PseudoprimeSearchUpperBound);
+        return Enumerable
+            .Range(9, PseudoprimeSearchUpperBound - 9)
+            .Where(number => number % 2 != 0 && !isPrime[number]);
     }
 
-    private static bool NeverStop() => false;
+    private static bool NeverRequestCancellation() => false;
 }

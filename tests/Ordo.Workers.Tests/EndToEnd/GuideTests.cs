@@ -8,13 +8,13 @@ namespace Ordo.Workers.Tests.EndToEnd;
 public sealed partial class GuideTests : IAsyncLifetime
 {
     private readonly Dictionary<string, string> _portSubstitutions = [];
-    private readonly List<TestProcess> _servers = [];
+    private readonly List<TestChildProcess> _serverProcesses = [];
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _servers)
+        foreach (var server in _serverProcesses)
         {
             await server.DisposeAsync();
         }
@@ -36,23 +36,25 @@ public sealed partial class GuideTests : IAsyncLifetime
     private async Task RunGuideCommandsAsync(string name)
     {
         var path = $"systems/Ordo.Workers/docs/{name}";
-        var page = WithFreePorts(File.ReadAllText(Repository.GetFullPath(path)).ReplaceLineEndings("\n"));
+        var page = ReplaceDocumentedPortsWithFreeOnes(
+            File.ReadAllText(Repository.GetFullPath(path)).ReplaceLineEndings("\n")
+        );
         var commands = MarkdownGuide.ReadShellCommands(path);
         Assert.Contains(commands, command => !command.IsServer);
         foreach (var (line, isServer) in commands)
         {
             await (
                 isServer
-                    ? StartServerAsync(WithFreePorts(line))
-                    : AssertDocumentedOutputAsync(WithFreePorts(line), page)
+                    ? StartServerAsync(ReplaceDocumentedPortsWithFreeOnes(line))
+                    : AssertDocumentedOutputAsync(ReplaceDocumentedPortsWithFreeOnes(line), page)
             );
         }
     }
 
     private async Task StartServerAsync(string line)
     {
-        var server = TestProcess.StartShell(Path.GetTempPath(), $"exec {line}");
-        _servers.Add(server);
+        var server = TestChildProcess.StartShellCommand(Path.GetTempPath(), $"exec {line}");
+        _serverProcesses.Add(server);
         string[] readyMarkers = ["listens on", "is served on", "connected to the broker"];
         await server.WaitForErrorLineAsync(error =>
             readyMarkers.Any(marker => error.Contains(marker, StringComparison.Ordinal))
@@ -70,7 +72,7 @@ public sealed partial class GuideTests : IAsyncLifetime
             () => $"the page shows the output of '{line}':\n{output}",
             async () =>
             {
-                await using var program = TestProcess.StartShell(Path.GetTempPath(), line);
+                await using var program = TestChildProcess.StartShellCommand(Path.GetTempPath(), line);
                 output = string.Join(
                     '\n',
                     (await program.WaitForResultAsync()).AssertSuccess().Select(text => text.TrimEnd())
@@ -80,13 +82,13 @@ public sealed partial class GuideTests : IAsyncLifetime
         );
     }
 
-    private string WithFreePorts(string text) =>
+    private string ReplaceDocumentedPortsWithFreeOnes(string text) =>
         DocumentedPortsRegex()
             .Replace(text, port =>
             {
                 if (!_portSubstitutions.TryGetValue(port.Value, out var freePort))
                 {
-                    freePort = $"{FreePorts.AllocateTcp()}";
+                    freePort = $"{TestPortAllocator.AllocateTcp()}";
                     _portSubstitutions.Add(port.Value, freePort);
                 }
 

@@ -4,10 +4,10 @@ namespace Ordo.Workers.Tests.EndToEnd;
 internal static class WorkCommandRunner
 {
     /// <summary>Starts <c>ordo work …</c>.</summary>
-    public static TestProcess Start(params IReadOnlyList<string> arguments) =>
-        TestProcess.StartOrdo(Path.GetTempPath(), ["work", .. arguments]);
+    public static TestChildProcess Start(params IReadOnlyList<string> arguments) =>
+        TestChildProcess.StartOrdo(Path.GetTempPath(), ["work", .. arguments]);
 
     /// <summary>Runs <c>ordo work …</c> to its end.</summary>
     public static Task<ProcessResult> RunAsync(params IReadOnlyList<string> arguments) =>
-        TestProcess.RunOrdoAsync(Path.GetTempPath(), ["work", .. arguments]);
+        TestChildProcess.RunOrdoAsync(Path.GetTempPath(), ["work", .. arguments]);
 }

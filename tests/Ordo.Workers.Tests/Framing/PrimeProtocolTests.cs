@@ -24,7 +24,7 @@ public sealed class PrimeProtocolTests
     )
     {
         var output = new ArrayBufferWriter<byte>();
-        PrimeResponseWriter.Write(
+        PrimeResponseWriter.TestPrimalityAndWrite(
             new PrimeRequest(number),
             new PrimeResponseFormat(includeNumber, appendNewline),
             output
@@ -42,7 +42,7 @@ public sealed class PrimeProtocolTests
             framing.AppendBytes([value], Instant.DistantPast);
         }
 
-        Assert.Equal(Instant.DistantFuture, framing.Deadline);
+        Assert.Equal(Instant.DistantFuture, framing.PendingRequestIdleDeadline);
         framing.CompleteInput();
         Assert.True(
             framing.TryDequeueRequest(out var first)

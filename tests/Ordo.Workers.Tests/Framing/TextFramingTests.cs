@@ -18,7 +18,7 @@ public sealed partial class TextFramingTests
     /// <summary>
     /// Text as clients and madmen send it: digits, signs, white space, long runs, and any byte at all.
     /// </summary>
-    private static Arbitrary<string> ArbitraryTexts { get; } =
+    private static Arbitrary<string> RandomTextGenerator { get; } =
         Gen.OneOf(
                 Gen.Elements(
                     "7",
@@ -48,16 +48,16 @@ public sealed partial class TextFramingTests
     public void Unterminated_number_completes_after_the_idle_timeout()
     {
         FeedText("154", StartTime);
-        FeedText("92781", StartTime + (TextFraming.IdleTimeout / 2));
-        var deadline = StartTime + (TextFraming.IdleTimeout * 1.5);
-        Assert.Equal(deadline, _framing.Deadline);
+        FeedText("92781", StartTime + (TextFraming.EndOfRequestIdleTimeout / 2));
+        var deadline = StartTime + (TextFraming.EndOfRequestIdleTimeout * 1.5);
+        Assert.Equal(deadline, _framing.PendingRequestIdleDeadline);
 
         _framing.Tick(new Instant(deadline.Microseconds - 1));
         Assert.Equal([], DequeueAllNumbers());
         _framing.Tick(deadline);
         Assert.Equal([15492781L], DequeueAllNumbers());
-        Assert.Equal(Instant.DistantFuture, _framing.Deadline);
-        Assert.InRange(TextFraming.IdleTimeout.TotalMilliseconds, 10, 20);
+        Assert.Equal(Instant.DistantFuture, _framing.PendingRequestIdleDeadline);
+        Assert.InRange(TextFraming.EndOfRequestIdleTimeout.TotalMilliseconds, 10, 20);
     }
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed partial class TextFramingTests
     {
         FeedText(text, StartTime);
         Assert.Equal(numbers.Select(number => (long?)number), DequeueAllNumbers());
-        Assert.Equal(Instant.DistantFuture, _framing.Deadline);
+        Assert.Equal(Instant.DistantFuture, _framing.PendingRequestIdleDeadline);
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed partial class TextFramingTests
     [Fact]
     public void Requests_do_not_depend_on_chunk_boundaries()
     {
-        Prop.ForAll(ArbitraryTexts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
+        Prop.ForAll(RandomTextGenerator, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
             {
                 var framing = new TextFraming();
                 foreach (var chunk in Encoding.Latin1.GetBytes(text).Chunk(length))
@@ -134,7 +134,7 @@ public sealed partial class TextFramingTests
     [Fact]
     public void Each_idle_timeout_completes_the_pending_token()
     {
-        Prop.ForAll(ArbitraryTexts, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
+        Prop.ForAll(RandomTextGenerator, Gen.Choose(1, 40).ToArbitrary(), (text, length) =>
             {
                 var framing = new TextFraming();
                 var now = StartTime;
@@ -142,7 +142,7 @@ public sealed partial class TextFramingTests
                 foreach (var chunk in Encoding.Latin1.GetBytes(text).Chunk(length))
                 {
                     framing.AppendBytes(chunk, now);
-                    now += TextFraming.IdleTimeout;
+                    now += TextFraming.EndOfRequestIdleTimeout;
                     framing.Tick(now);
                     expected.AddRange(
                         Encoding
@@ -152,7 +152,8 @@ public sealed partial class TextFramingTests
                     );
                 }
 
-                return framing.Deadline == Instant.DistantFuture && DequeueNumbers(framing).SequenceEqual(expected);
+                return framing.PendingRequestIdleDeadline == Instant.DistantFuture
+                    && DequeueNumbers(framing).SequenceEqual(expected);
             })
             .CheckWithTestSeed();
     }

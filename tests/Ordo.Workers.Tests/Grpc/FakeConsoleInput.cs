@@ -6,8 +6,8 @@ namespace Ordo.Workers.Tests.Grpc;
 internal sealed class FakeConsoleInput : TextReader
 {
     private readonly Lock _lock = new();
-    private readonly BlockingCollection<string> _lines = [];
-    private TaskCompletionSource _allLinesProcessed = CreateCompletionSource();
+    private readonly BlockingCollection<string> _pendingInputLines = [];
+    private TaskCompletionSource _allLinesProcessedSignal = CreateCompletionSource();
     private int _enteredLineCount;
     private int _readCallCount;
 
@@ -17,23 +17,26 @@ internal sealed class FakeConsoleInput : TextReader
         lock (_lock)
         {
             _enteredLineCount++;
-            _allLinesProcessed = CreateCompletionSource();
+            _allLinesProcessedSignal = CreateCompletionSource();
         }
 
-        _lines.Add(line);
+        _pendingInputLines.Add(line);
     }
 
     /// <summary>No line follows.</summary>
-    public void CompleteInput() => _lines.CompleteAdding();
+    public void SignalEndOfInput() => _pendingInputLines.CompleteAdding();
 
     /// <summary>
     /// Completes when the reader asks for the line behind all that were typed: it has answered those.
     /// </summary>
-    public Task WaitUntilProcessedAsync()
+    public Task WaitUntilAllLinesProcessedAsync()
     {
         lock (_lock)
         {
-            return _allLinesProcessed.Task.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+            return _allLinesProcessedSignal.Task.WaitAsync(
+                Eventually.DefaultTimeout,
+                TestContext.Current.CancellationToken
+            );
         }
     }
 
@@ -45,11 +48,11 @@ internal sealed class FakeConsoleInput : TextReader
             _readCallCount++;
             if (_readCallCount > _enteredLineCount)
             {
-                _allLinesProcessed.TrySetResult();
+                _allLinesProcessedSignal.TrySetResult();
             }
         }
 
-        return _lines.TryTake(out var line, Timeout.Infinite) ? line : null;
+        return _pendingInputLines.TryTake(out var line, Timeout.Infinite) ? line : null;
     }
 
     private static TaskCompletionSource CreateCompletionSource() =>

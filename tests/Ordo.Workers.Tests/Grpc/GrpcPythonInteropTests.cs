@@ -70,7 +70,7 @@ public sealed class GrpcPythonInteropTests
         var unavailableLine = peer.WaitForOutputLineAsync(line =>
             line.Contains("UNAVAILABLE", StringComparison.Ordinal)
         );
-        await server.StopAsync();
+        await server.StopServerAsync();
         await unavailableLine;
     }
 
@@ -83,21 +83,21 @@ public sealed class GrpcPythonInteropTests
         var errors = new List<string>();
         using var session = new InteractiveGrpcClient(address, input, output, errors.Add);
         var running = session.RunAsync(TestCancellationToken);
-        await using (var first = await StartServerAsync(address))
+        await using (var first = await StartPythonServerAsync(address))
         {
-            await EnterLineAsync(input, "reverse hello wörld");
-            await EnterLineAsync(input, "split a b  c");
-            await EnterLineAsync(input, "isprime 2 10 5555 14567");
-            await first.KillAsync();
+            await EnterLineAndWaitAsync(input, "reverse hello wörld");
+            await EnterLineAndWaitAsync(input, "split a b  c");
+            await EnterLineAndWaitAsync(input, "isprime 2 10 5555 14567");
+            await first.KillAndWaitAsync();
         }
 
-        await EnterLineAsync(input, "isprime 3");
-        await using (await StartServerAsync(address))
+        await EnterLineAndWaitAsync(input, "isprime 3");
+        await using (await StartPythonServerAsync(address))
         {
-            await EnterLineAsync(input, "isprime 3 4");
+            await EnterLineAndWaitAsync(input, "isprime 3 4");
         }
 
-        input.CompleteInput();
+        input.SignalEndOfInput();
         await running.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
         var lines = $"{output}".Split('\n');
         Assert.Equal(
@@ -121,7 +121,7 @@ public sealed class GrpcPythonInteropTests
         Assert.StartsWith($"{address}: ", Assert.Single(errors), StringComparison.Ordinal);
     }
 
-    private static TestProcess StartPythonPeer(string role, HostAndPort address) =>
+    private static TestChildProcess StartPythonPeer(string role, HostAndPort address) =>
         Python.StartScript("Grpc/grpc_peer.py", RequiredPythonModules, role, $"{address}");
 
     private static async Task<JsonElement> RunPythonPeerAsync(string role, HostAndPort address)
@@ -130,17 +130,17 @@ public sealed class GrpcPythonInteropTests
         return JsonDocument.Parse(await peer.WaitForOutputLineAsync(_ => true)).RootElement;
     }
 
-    private static async Task<TestProcess> StartServerAsync(HostAndPort address)
+    private static async Task<TestChildProcess> StartPythonServerAsync(HostAndPort address)
     {
         var server = StartPythonPeer("server", address);
         await server.WaitForOutputLineAsync(line => line.Contains("listening", StringComparison.Ordinal));
         return server;
     }
 
-    private static async Task EnterLineAsync(FakeConsoleInput input, string line)
+    private static async Task EnterLineAndWaitAsync(FakeConsoleInput input, string line)
     {
         input.EnterLine(line);
-        await input.WaitUntilProcessedAsync();
+        await input.WaitUntilAllLinesProcessedAsync();
     }
 
     private static IEnumerable<string?> GetJsonStringArray(JsonElement results, string name) =>

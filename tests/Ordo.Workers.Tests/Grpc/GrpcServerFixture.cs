@@ -10,24 +10,24 @@ namespace Ordo.Workers.Tests.Grpc;
 internal sealed class GrpcServerFixture : IAsyncDisposable
 {
     private readonly GrpcServer _server;
-    private Task? _stopTask;
+    private Task? _serverShutdownTask;
 
     private GrpcServerFixture(GrpcServer server, HostAndPort address)
     {
         _server = server;
         Address = address;
-        Channel = GrpcChannel.ForAddress(address.ToUri());
+        ClientChannel = GrpcChannel.ForAddress(address.ToUri());
     }
 
     /// <summary>Where it listens.</summary>
     public HostAndPort Address { get; }
 
     /// <summary>The way to it.</summary>
-    public GrpcChannel Channel { get; }
+    public GrpcChannel ClientChannel { get; }
 
     /// <summary>Starts one on a free port.</summary>
     public static Task<GrpcServerFixture> StartAsync() =>
-        TestSetup.RetryAsync(async () =>
+        TestSetup.RetryOnSetupFailureAsync(async () =>
         {
             try
             {
@@ -54,12 +54,12 @@ internal sealed class GrpcServerFixture : IAsyncDisposable
     }
 
     /// <summary>Ends the server; the channel stays.</summary>
-    public Task StopAsync() => _stopTask ??= _server.DisposeAsync().AsTask();
+    public Task StopServerAsync() => _serverShutdownTask ??= _server.DisposeAsync().AsTask();
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        Channel.Dispose();
-        await StopAsync();
+        ClientChannel.Dispose();
+        await StopServerAsync();
     }
 }

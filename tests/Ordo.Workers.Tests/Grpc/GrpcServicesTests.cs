@@ -15,7 +15,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
 
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
-    private GrpcChannel Channel => _server.Channel;
+    private GrpcChannel ClientChannel => _server.ClientChannel;
 
     public async ValueTask InitializeAsync() => _server = await GrpcServerFixture.StartAsync();
 
@@ -26,12 +26,12 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     [InlineData("a𝄞b", "b𝄞a")]
     [InlineData("", "")]
     public async Task Reverse_works_on_code_points(string text, string expected) =>
-        Assert.Equal(expected, await ReverseAsync(text));
+        Assert.Equal(expected, await CallReverseRpcAsync(text));
 
     [Fact]
     public void Combined_service_response_parses_as_both_message_types()
     {
-        var response = CombinedTextService.CreateResponse(7);
+        var response = CombinedTextService.CreateIsPrimeResponse(7);
         Assert.Equal((7, true), (response.Number, response.Isprime));
         Assert.Equal("7 is prime", isprime_output.Parser.ParseFrom(response.ToByteArray()).Text);
     }
@@ -40,11 +40,11 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     public async Task Reverse_accepts_a_large_text_and_rejects_one_over_the_limit()
     {
         var huge = string.Concat(Enumerable.Repeat("abcdefghijk", 370_000));
-        Assert.Equal(string.Concat(huge.Reverse()), await ReverseAsync(huge));
+        Assert.Equal(string.Concat(huge.Reverse()), await CallReverseRpcAsync(huge));
 
-        var exception = await Assert.ThrowsAsync<RpcException>(() => ReverseAsync(huge + huge));
+        var exception = await Assert.ThrowsAsync<RpcException>(() => CallReverseRpcAsync(huge + huge));
         Assert.Equal(StatusCode.ResourceExhausted, exception.StatusCode);
-        Assert.Equal("cba", await ReverseAsync("abc"));
+        Assert.Equal("cba", await CallReverseRpcAsync("abc"));
     }
 
     [Theory]
@@ -56,7 +56,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     [InlineData("aaa", "aa", "|a")]
     public async Task Split_keeps_empty_parts(string text, string delimiter, string expected)
     {
-        var response = await SplitAsync(text, delimiter);
+        var response = await CallSplitRpcAsync(text, delimiter);
         Assert.Equal(expected.Split('|'), response.Text);
         Assert.Equal(response.Text.Count, response.N);
     }
@@ -64,7 +64,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     [Fact]
     public async Task Split_rejects_an_empty_delimiter()
     {
-        var exception = await Assert.ThrowsAsync<RpcException>(() => SplitAsync("a b", ""));
+        var exception = await Assert.ThrowsAsync<RpcException>(() => CallSplitRpcAsync("a b", ""));
         Assert.Equal(StatusCode.InvalidArgument, exception.StatusCode);
     }
 
@@ -73,10 +73,10 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     {
         Assert.Equal(
             GrpcServiceLimits.MaxSplitParts,
-            (await SplitAsync(new string(' ', GrpcServiceLimits.MaxSplitParts - 1), " ")).N
+            (await CallSplitRpcAsync(new string(' ', GrpcServiceLimits.MaxSplitParts - 1), " ")).N
         );
         var exception = await Assert.ThrowsAsync<RpcException>(() =>
-            SplitAsync(new string(' ', GrpcServiceLimits.MaxSplitParts), " ")
+            CallSplitRpcAsync(new string(' ', GrpcServiceLimits.MaxSplitParts), " ")
         );
         Assert.Equal(StatusCode.ResourceExhausted, exception.StatusCode);
     }
@@ -84,7 +84,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     [Fact]
     public async Task IsPrime_responds_to_each_number_before_the_next_is_sent()
     {
-        using var call = OpenIsPrimeCall(Channel);
+        using var call = OpenIsPrimeCall(ClientChannel);
         foreach (var number in new[] { 2, 10, 5555, 14567, 1, 0, -7, 2147483647, int.MinValue, 2147483629, 2147483646 })
         {
             await call.RequestStream.WriteAsync(new isprime_input { Num = number }, TestCancellationToken);
@@ -103,7 +103,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     public async Task IsPrime_streams_100000_responses_in_request_order()
     {
         const int Count = 100_000;
-        using var call = OpenIsPrimeCall(Channel);
+        using var call = OpenIsPrimeCall(ClientChannel);
         var sendTask = SendNumbersAsync(call.RequestStream, Count);
         var next = 0;
         await foreach (var response in call.ResponseStream.ReadAllAsync(TestCancellationToken))
@@ -119,7 +119,7 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     [Fact]
     public async Task Slow_or_unread_stream_does_not_block_other_calls()
     {
-        using var slow = OpenIsPrimeCall(Channel);
+        using var slow = OpenIsPrimeCall(ClientChannel);
         await slow.RequestStream.WriteAsync(new isprime_input { Num = 7 }, TestCancellationToken);
         Assert.Equal("7 is prime", await ReadResponseAsync(slow));
 
@@ -129,8 +129,8 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         using var stopFlood = CancellationTokenSource.CreateLinkedTokenSource(TestCancellationToken);
         var flood = FloodWithRequestsAsync(unread.RequestStream, stopFlood.Token);
 
-        await AssertAllResponsesAsync(20_000);
-        Assert.Equal("cba", await ReverseAsync("abc"));
+        await StreamNumbersAndAssertResponsesAsync(20_000);
+        Assert.Equal("cba", await CallReverseRpcAsync("abc"));
         await slow.RequestStream.WriteAsync(new isprime_input { Num = 9 }, TestCancellationToken);
         Assert.Equal("9 is not prime", await ReadResponseAsync(slow));
         await stopFlood.CancelAsync();
@@ -140,8 +140,8 @@ public sealed class GrpcServicesTests : IAsyncLifetime
     [Fact]
     public async Task Canceling_a_stream_does_not_affect_other_streams()
     {
-        using var surviving = OpenIsPrimeCall(Channel);
-        using var canceled = OpenIsPrimeCall(Channel);
+        using var surviving = OpenIsPrimeCall(ClientChannel);
+        using var canceled = OpenIsPrimeCall(ClientChannel);
         await canceled.RequestStream.WriteAsync(new isprime_input { Num = 3 }, TestCancellationToken);
         Assert.Equal("3 is prime", await ReadResponseAsync(canceled));
         canceled.Dispose();
@@ -177,9 +177,9 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         }
     }
 
-    private async Task AssertAllResponsesAsync(int count)
+    private async Task StreamNumbersAndAssertResponsesAsync(int count)
     {
-        using var call = OpenIsPrimeCall(Channel);
+        using var call = OpenIsPrimeCall(ClientChannel);
         var sendTask = SendNumbersAsync(call.RequestStream, count);
         var responseCount = 0;
         await foreach (var response in call.ResponseStream.ReadAllAsync(TestCancellationToken))
@@ -209,16 +209,16 @@ public sealed class GrpcServicesTests : IAsyncLifetime
         return call.ResponseStream.Current.Text;
     }
 
-    private async Task<string> ReverseAsync(string text) =>
+    private async Task<string> CallReverseRpcAsync(string text) =>
         (
-            await new Reverse.ReverseClient(Channel).reverseAsync(
+            await new Reverse.ReverseClient(ClientChannel).reverseAsync(
                 new reverse_input { Text = text },
                 cancellationToken: TestCancellationToken
             )
         ).Message;
 
-    private async Task<split_output> SplitAsync(string text, string delimiter) =>
-        await new Split.SplitClient(Channel).splitAsync(
+    private async Task<split_output> CallSplitRpcAsync(string text, string delimiter) =>
+        await new Split.SplitClient(ClientChannel).splitAsync(
             new split_input { Text = text, Delim = delimiter },
             cancellationToken: TestCancellationToken
         );

@@ -36,7 +36,7 @@ public sealed class InteractiveGrpcClientTests
             >Shutting down
 
             """,
-            await RunExpectingSuccessAsync(
+            await RunClientExpectingSuccessAsync(
                 server.Address,
                 "reverse hello wörld",
                 "split a b  c",
@@ -62,17 +62,17 @@ public sealed class InteractiveGrpcClientTests
         ];
         Assert.Equivalent(
             (false, ">>>>7 is prime\n>Shutting down\n", expectedErrors),
-            await RunAsync(server.Address, [.. invalidLines, "isprime 7"]),
+            await RunClientAsync(server.Address, [.. invalidLines, "isprime 7"]),
             strict: true
         );
         Assert.Equivalent(
             (true, ">>>>7 is prime\n>Shutting down\n", expectedErrors),
-            await RunAsync(server.Address, [.. invalidLines, "isprime 7", "exit"]),
+            await RunClientAsync(server.Address, [.. invalidLines, "isprime 7", "exit"]),
             strict: true
         );
         Assert.Equivalent(
             (true, ">7 is prime\n>Shutting down\n", Array.Empty<string>()),
-            await RunAsync(server.Address, ["isprime 7"]),
+            await RunClientAsync(server.Address, ["isprime 7"]),
             strict: true
         );
     }
@@ -82,9 +82,9 @@ public sealed class InteractiveGrpcClientTests
     {
         await using var server = await GrpcServerFixture.StartAsync();
         var numbers = Enumerable.Range(1, 30_000).ToArray();
-        var lines = (await RunExpectingSuccessAsync(server.Address, $"isprime {string.Join(' ', numbers)}")).Split(
-            '\n'
-        );
+        var lines = (
+            await RunClientExpectingSuccessAsync(server.Address, $"isprime {string.Join(' ', numbers)}")
+        ).Split('\n');
         Assert.Equal(
             numbers,
             lines
@@ -104,13 +104,13 @@ public sealed class InteractiveGrpcClientTests
         var first = await GrpcServerFixture.StartAsync();
         using var session = new InteractiveGrpcClient(first.Address, input, output, errors.Add);
         var running = session.RunAsync(TestCancellationToken);
-        await EnterLineAsync(input, "isprime 7");
+        await EnterLineAndWaitAsync(input, "isprime 7");
         await first.DisposeAsync();
-        await EnterLineAsync(input, "isprime 11");
-        await EnterLineAsync(input, "reverse abc");
+        await EnterLineAndWaitAsync(input, "isprime 11");
+        await EnterLineAndWaitAsync(input, "reverse abc");
         await using (await GrpcServerFixture.StartAsync(first.Address))
         {
-            await EnterLineAsync(input, "isprime 13");
+            await EnterLineAndWaitAsync(input, "isprime 13");
         }
 
         input.EnterLine("exit");
@@ -135,7 +135,7 @@ public sealed class InteractiveGrpcClientTests
         var request = $"isprime {string.Join(' ', Enumerable.Range(1, count))}";
         Assert.Equal(
             ">1 is all\n>1 is all\n>Shutting down\n",
-            await RunExpectingSuccessAsync(address, request, request, "exit")
+            await RunClientExpectingSuccessAsync(address, request, request, "exit")
         );
         await host.StopAsync();
     }
@@ -148,28 +148,28 @@ public sealed class InteractiveGrpcClientTests
         var output = new StringWriter();
         using var session = new InteractiveGrpcClient(FreeAddress.Allocate(), input, output, Assert.Fail);
         var running = session.RunAsync(stop.Token);
-        await input.WaitUntilProcessedAsync();
+        await input.WaitUntilAllLinesProcessedAsync();
         await stop.CancelAsync();
         await running.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
-        input.CompleteInput();
+        input.SignalEndOfInput();
         Assert.Equal(">\nShutting down\n", $"{output}");
     }
 
-    private static async Task EnterLineAsync(FakeConsoleInput input, string line)
+    private static async Task EnterLineAndWaitAsync(FakeConsoleInput input, string line)
     {
         input.EnterLine(line);
-        await input.WaitUntilProcessedAsync();
+        await input.WaitUntilAllLinesProcessedAsync();
     }
 
-    private static async Task<string> RunExpectingSuccessAsync(HostAndPort server, params string[] lines)
+    private static async Task<string> RunClientExpectingSuccessAsync(HostAndPort server, params string[] lines)
     {
-        var (allSucceeded, output, errors) = await RunAsync(server, lines);
+        var (allSucceeded, output, errors) = await RunClientAsync(server, lines);
         Assert.Empty(errors);
         Assert.True(allSucceeded);
         return output;
     }
 
-    private static async Task<(bool AllSucceeded, string Output, string[] Errors)> RunAsync(
+    private static async Task<(bool AllSucceeded, string Output, string[] Errors)> RunClientAsync(
         HostAndPort server,
         string[] lines
     )

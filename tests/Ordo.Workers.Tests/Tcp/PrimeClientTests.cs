@@ -8,7 +8,7 @@ namespace Ordo.Workers.Tests.Tcp;
 /// <summary>The client against servers in plain Python, and against none.</summary>
 public sealed class PrimeClientTests
 {
-    internal static readonly string[] ExpectedDefaultOutput =
+    internal static readonly string[] ExpectedOutputForDefaultNumbers =
     [
         "15492781 is prime",
         "15492787 is prime",
@@ -34,7 +34,7 @@ public sealed class PrimeClientTests
     {
         var (isComplete, lines, port) = await RunAgainstPythonServerAsync(serverMode);
         Assert.True(isComplete);
-        Assert.Equal([$"Connected to ('127.0.0.1', {port})", .. ExpectedDefaultOutput, "Completed"], lines);
+        Assert.Equal([$"Connected to ('127.0.0.1', {port})", .. ExpectedOutputForDefaultNumbers, "Completed"], lines);
     }
 
     [Theory]
@@ -48,7 +48,7 @@ public sealed class PrimeClientTests
         Assert.Equal(
             [
                 $"Connected to ('127.0.0.1', {port})",
-                .. ExpectedDefaultOutput.Take(responseCount),
+                .. ExpectedOutputForDefaultNumbers.Take(responseCount),
                 "Server is unavaliable",
             ],
             lines

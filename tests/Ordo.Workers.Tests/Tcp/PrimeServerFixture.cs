@@ -16,13 +16,13 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(20);
 
-    private readonly CancellationTokenSource _stopSource = new();
+    private readonly CancellationTokenSource _stopTokenSource = new();
     private readonly PrimeServer _server;
-    private readonly Task _runTask;
+    private readonly Task _serverRunTask;
 
     public PrimeServerFixture(int workers = 2, PrimeResponseFormat? format = null)
     {
-        _server = PrimeServer.Listen(
+        _server = PrimeServer.CreateAndListen(
             new PrimeServerOptions(new IPEndPoint(IPAddress.Loopback, 0))
             {
                 WorkerCount = workers,
@@ -31,8 +31,8 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
             OutputLines.Enqueue
         );
         Address = _server.LocalEndPoint;
-        _runTask = Task.Factory.StartNew(
-            () => _server.Run(_stopSource.Token),
+        _serverRunTask = Task.Factory.StartNew(
+            () => _server.Run(_stopTokenSource.Token),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default
@@ -46,7 +46,7 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     public ConcurrentQueue<string> OutputLines { get; } = [];
 
     /// <summary>A client that is connected.</summary>
-    public Socket Connect()
+    public Socket ConnectClientSocket()
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp)
         {
@@ -60,8 +60,8 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     /// <summary>Stops it; returns when its workers have ended.</summary>
     public async Task StopAsync()
     {
-        await _stopSource.CancelAsync();
-        await _runTask.WaitAsync(StopTimeout);
+        await _stopTokenSource.CancelAsync();
+        await _serverRunTask.WaitAsync(StopTimeout);
     }
 
     /// <inheritdoc/>
@@ -69,7 +69,7 @@ internal sealed class PrimeServerFixture : IAsyncDisposable
     {
         await StopAsync();
         _server.Dispose();
-        _stopSource.Dispose();
+        _stopTokenSource.Dispose();
     }
 }
 

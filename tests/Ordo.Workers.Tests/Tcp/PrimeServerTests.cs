@@ -13,7 +13,7 @@ public sealed class PrimeServerTests
     public async Task Responds_in_order_and_keeps_the_connection_after_invalid_input()
     {
         await using var server = new PrimeServerFixture();
-        using var client = server.Connect();
+        using var client = server.ConnectClientSocket();
         client.SendText("2 3 1 0 -7 9223372036854775783 9223372036854775807\nx 99999999999999999999 11");
         client.ExpectText(
             "is primeis primeis not primeis not primeis not primeis primeis not primeinvalid inputinvalid inputis prime"
@@ -28,7 +28,7 @@ public sealed class PrimeServerTests
         await using var server = new PrimeServerFixture(
             format: new PrimeResponseFormat(IncludeNumber: true, AppendNewline: true)
         );
-        using var client = server.Connect();
+        using var client = server.ConnectClientSocket();
         client.SendText("15492781\r\n-7 15492810");
         client.Shutdown(SocketShutdown.Send);
         client.ExpectText("15492781 is prime\n-7 is not prime\n15492810 is not prime\n");
@@ -39,15 +39,15 @@ public sealed class PrimeServerTests
     public async Task Excess_clients_are_queued_and_served_in_order()
     {
         await using var server = new PrimeServerFixture(workers: 2);
-        using var first = server.Connect();
-        using var second = server.Connect();
+        using var first = server.ConnectClientSocket();
+        using var second = server.ConnectClientSocket();
         second.SendText("4");
         second.ExpectText("is not prime");
         first.SendText("2");
         first.ExpectText("is prime");
 
-        using var third = server.Connect();
-        using var fourth = server.Connect();
+        using var third = server.ConnectClientSocket();
+        using var fourth = server.ConnectClientSocket();
         third.SendText("3 ");
         fourth.SendText("4 ");
         first.SendText("5");
@@ -68,7 +68,7 @@ public sealed class PrimeServerTests
         await using var server = new PrimeServerFixture(workers: 2);
         for (var iteration = 0; iteration < 20; iteration++)
         {
-            var client = server.Connect();
+            var client = server.ConnectClientSocket();
             client.SendText("7 123");
             if (iteration % 2 == 0)
             {
@@ -80,8 +80,8 @@ public sealed class PrimeServerTests
         }
 
         // Both workers are there still: one client each, at the same time.
-        using var first = server.Connect();
-        using var second = server.Connect();
+        using var first = server.ConnectClientSocket();
+        using var second = server.ConnectClientSocket();
         first.SendText("7");
         first.ExpectText("is prime");
         second.SendText("8");
@@ -92,10 +92,10 @@ public sealed class PrimeServerTests
     public async Task Stop_ends_idle_and_busy_workers_and_closes_all_connections()
     {
         await using var server = new PrimeServerFixture(workers: 3);
-        using var idle = server.Connect();
-        using var midRequest = server.Connect();
-        using var nonReading = server.Connect();
-        using var queued = server.Connect();
+        using var idle = server.ConnectClientSocket();
+        using var midRequest = server.ConnectClientSocket();
+        using var nonReading = server.ConnectClientSocket();
+        using var queued = server.ConnectClientSocket();
         idle.SendText("7");
         idle.ExpectText("is prime");
         midRequest.SendText("5 12");
@@ -112,14 +112,14 @@ public sealed class PrimeServerTests
         Assert.Equal(["", "Shutting down", "Done"], server.OutputLines.TakeLast(3));
         Assert.Equal(3, server.OutputLines.Count(line => line.EndsWith(" connected", StringComparison.Ordinal)));
         Assert.DoesNotContain(server.OutputLines, line => line.EndsWith("disconnected", StringComparison.Ordinal));
-        Assert.Throws<SocketException>(server.Connect);
+        Assert.Throws<SocketException>(server.ConnectClientSocket);
     }
 
     [Fact]
     public async Task Logs_connects_and_disconnects()
     {
         await using var server = new PrimeServerFixture();
-        using (var client = server.Connect())
+        using (var client = server.ConnectClientSocket())
         {
             client.SendText("7");
             client.ExpectText("is prime");
@@ -148,7 +148,7 @@ public sealed class PrimeServerTests
                         () =>
                         {
                             var random = new SeededRandom(seed + (ulong)number);
-                            using var client = server.Connect();
+                            using var client = server.ConnectClientSocket();
                             for (var iteration = 0; iteration < 20; iteration++)
                             {
                                 var numbers = Enumerable

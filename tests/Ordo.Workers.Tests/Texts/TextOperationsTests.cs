@@ -8,7 +8,7 @@ namespace Ordo.Workers.Tests.Texts;
 /// <summary>Texts backwards and in parts.</summary>
 public sealed class TextOperationsTests
 {
-    private static Arbitrary<string> ArbitraryTexts { get; } =
+    private static Arbitrary<string> RandomTextGenerator { get; } =
         Gen.Elements("a", " ", "ö", "\u0301", "😀", "\ud83d", "\ude00", "ab")
             .ArrayOf()
             .Select(string.Concat)
@@ -27,13 +27,13 @@ public sealed class TextOperationsTests
     [Fact]
     public void Reverse_preserves_all_code_points()
     {
-        Prop.ForAll(ArbitraryTexts, text =>
+        Prop.ForAll(RandomTextGenerator, text =>
                 text.EnumerateRunes().All(rune => rune == Rune.ReplacementChar)
                 || HasUnpairedSurrogate(text)
                 || TextOperations.Reverse(text).EnumerateRunes().SequenceEqual(text.EnumerateRunes().Reverse())
             )
             .CheckWithTestSeed();
-        Prop.ForAll(ArbitraryTexts, text => TextOperations.Reverse(text).Order().SequenceEqual(text.Order()))
+        Prop.ForAll(RandomTextGenerator, text => TextOperations.Reverse(text).Order().SequenceEqual(text.Order()))
             .CheckWithTestSeed();
     }
 
@@ -53,7 +53,7 @@ public sealed class TextOperationsTests
     [Fact]
     public void Joining_the_split_parts_restores_the_text()
     {
-        Prop.ForAll(ArbitraryTexts, ArbitraryTexts, (text, delimiter) =>
+        Prop.ForAll(RandomTextGenerator, RandomTextGenerator, (text, delimiter) =>
                 TextOperations.TrySplit(text, delimiter, out var parts)
                     ? string.Join(delimiter, parts) == text
                         && parts.All(part => !part.Contains(delimiter, StringComparison.Ordinal))

@@ -14,8 +14,8 @@ public sealed class BrokerClientTests
         using var client = CreateClient(unreachableEndpoint, unreachableEndpoint, "");
         client.Stop();
         client.Run();
-        Assert.True(client.IsStopped);
-        Assert.False(client.HasFailed);
+        Assert.True(client.IsStopRequested);
+        Assert.False(client.HasUndeliveredLines);
     }
 
     [Fact]
@@ -24,32 +24,32 @@ public sealed class BrokerClientTests
         await using var harness = new ZmqProcessHarness();
         using var context = new ZmqContext();
         using var publisher = new ZmqSocket(context, ZmqSocketType.Publisher);
-        publisher.Bind(ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp()));
-        var inputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp());
+        publisher.Bind(ZmqEndpoint.ForTcp("127.0.0.1", TestPortAllocator.AllocateTcp()));
+        var inputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", TestPortAllocator.AllocateTcp());
         var tooLong = new string('x', ZmqLimits.MaxFrameBytes + 1);
         await using var hosts = new InProcessHostRunner();
         var client = hosts.StartHost(
-            CreateClient(inputEndpoint, publisher.GetLastEndpoint(), $"a\n\n{tooLong}\nb\n"),
+            CreateClient(inputEndpoint, publisher.GetBoundEndpoint(), $"a\n\n{tooLong}\nb\n"),
             client => client.Run(),
             client => client.Stop()
         );
         using (var first = new ZmqSocket(context, ZmqSocketType.Router))
         {
             first.Bind(inputEndpoint);
-            Assert.Equal("1 _ a", BrokerTestNotation.FormatFrames((await ReceiveAsync(first)).Skip(1)));
+            Assert.Equal("1 _ a", BrokerMessageTextNotation.FormatFrames((await ReceiveAsync(first)).Skip(1)));
         }
 
         using var second = new ZmqSocket(context, ZmqSocketType.Router);
         await Eventually.TrueAsync("The port stays taken.", () => TryBind(second, inputEndpoint)); // libzmq closes one some time after its socket.
         var resent = await ReceiveAsync(second);
-        Assert.Equal("1 _ a", BrokerTestNotation.FormatFrames(resent.Skip(1)));
-        Assert.True(second.TrySend([resent[0], .. BrokerTestNotation.ParseFrames("0 _ late")])); // Of another line: it acknowledges nothing.
-        Assert.True(second.TrySend([resent[0], .. BrokerTestNotation.ParseFrames("1 _ ack")]));
-        Assert.Equal("2 _ b", BrokerTestNotation.FormatFrames((await ReceiveAsync(second)).Skip(1)));
-        Assert.True(second.TrySend([resent[0], .. BrokerTestNotation.ParseFrames("2 _ whatever")]));
-        await Eventually.TrueAsync("The client goes on after its input.", () => hosts.HaveAllExited);
-        Assert.True(client.HasFailed); // One line was too long.
-        Assert.False(client.IsStopped);
+        Assert.Equal("1 _ a", BrokerMessageTextNotation.FormatFrames(resent.Skip(1)));
+        Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("0 _ late")])); // Of another line: it acknowledges nothing.
+        Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("1 _ ack")]));
+        Assert.Equal("2 _ b", BrokerMessageTextNotation.FormatFrames((await ReceiveAsync(second)).Skip(1)));
+        Assert.True(second.TrySend([resent[0], .. BrokerMessageTextNotation.ParseFrames("2 _ whatever")]));
+        await Eventually.TrueAsync("The client goes on after its input.", () => hosts.HaveAllHostsExited);
+        Assert.True(client.HasUndeliveredLines); // One line was too long.
+        Assert.False(client.IsStopRequested);
     }
 
     private static BrokerClient CreateClient(string inputEndpoint, string outputEndpoint, string input) =>

@@ -13,7 +13,10 @@ public sealed class BrokerEndToEndTests
         var broker = await harness.StartBrokerAsync();
         harness.StartPythonPeer("primer");
         harness.StartPythonPeer("gcd");
-        await AssertChatAndRequestsWorkAsync(harness.StartPythonPeer("client"), harness.StartOrdoProcess("client"));
+        await AssertChatAndWorkerRequestsWorkAsync(
+            harness.StartPythonPeer("client"),
+            harness.StartOrdoProcess("client")
+        );
         await broker.WaitForOutputLineAsync(line => line == "Received request: b'isprime 10'");
         await broker.WaitForOutputLineAsync(line => line == "found keywords");
         await broker.WaitForOutputLineAsync(line => line == "10 is not prime");
@@ -21,7 +24,7 @@ public sealed class BrokerEndToEndTests
         var malformedClient = harness.StartPythonPeer("malformed");
         Assert.Equal("reply ack", await malformedClient.WaitForOutputLineAsync(_ => true));
         Assert.Equal(0, await malformedClient.WaitForExitAsync());
-        Assert.Equal(0, await broker.InterruptAsync());
+        Assert.Equal(0, await broker.InterruptAndWaitAsync());
     }
 
     [Fact]
@@ -31,7 +34,10 @@ public sealed class BrokerEndToEndTests
         harness.StartPythonPeer("server");
         harness.StartOrdoProcess("primer");
         harness.StartOrdoProcess("gcd");
-        await AssertChatAndRequestsWorkAsync(harness.StartOrdoProcess("client"), harness.StartPythonPeer("client"));
+        await AssertChatAndWorkerRequestsWorkAsync(
+            harness.StartOrdoProcess("client"),
+            harness.StartPythonPeer("client")
+        );
     }
 
     [Fact]
@@ -41,24 +47,24 @@ public sealed class BrokerEndToEndTests
         var client = harness.StartOrdoProcess("client");
         await client.WaitForErrorLineAsync(line => line.Contains("no broker answers", StringComparison.Ordinal));
         var broker = await harness.StartBrokerAsync("--echo-all");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "here", "here");
-        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 7", "isprime 7");
-        await ZmqProcessHarness.SendAndExpectAsync(client, "hello", "hello");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "here", "here");
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, "isprime 7", "isprime 7");
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, "hello", "hello");
 
         var primeWorker = harness.StartOrdoProcess("primer");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 11", "11 is prime");
-        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime x", "isprime x");
-        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 12", "12 is not prime");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "isprime 11", "11 is prime");
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, "isprime x", "isprime x");
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, "isprime 12", "12 is not prime");
 
-        await broker.KillAsync();
+        await broker.KillAndWaitAsync();
         await client.WriteInputLineAsync("typed while nobody is there");
         broker = await harness.StartBrokerAsync("--echo-all");
         await broker.WaitForOutputLineAsync(line => line == "Received request: b'typed while nobody is there'");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 13", "13 is prime");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "isprime 13", "13 is prime");
 
-        Assert.Equal(0, await client.InterruptAsync());
+        Assert.Equal(0, await client.InterruptAndWaitAsync());
         Assert.Equal("Terminating client", client.OutputLines[^1]);
-        Assert.Equal(0, await primeWorker.InterruptAsync());
+        Assert.Equal(0, await primeWorker.InterruptAndWaitAsync());
         Assert.Equal(["Terminating worker"], primeWorker.OutputLines);
     }
 
@@ -68,21 +74,24 @@ public sealed class BrokerEndToEndTests
         await using var harness = new ZmqProcessHarness();
         await harness.StartBrokerAsync("--echo-all");
         var (client, primeWorker) = (harness.StartOrdoProcess("client"), harness.StartOrdoProcess("primer"));
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 2", "2 is prime");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "isprime 2", "2 is prime");
 
         // 2^11213 - 1 is prime (Gillies 1963): 3376 digits, seconds of work.
         var huge = (System.Numerics.BigInteger.One << 11213) - 1;
-        await ZmqProcessHarness.SendAndExpectAsync(client, $"isprime {huge}", $"isprime {huge}");
-        Assert.Equal(0, await primeWorker.InterruptAsync());
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, $"isprime {huge}", $"isprime {huge}");
+        Assert.Equal(0, await primeWorker.InterruptAndWaitAsync());
         Assert.Equal(["Terminating worker"], primeWorker.OutputLines);
     }
 
-    private static async Task AssertChatAndRequestsWorkAsync(TestProcess client, TestProcess otherClient)
+    private static async Task AssertChatAndWorkerRequestsWorkAsync(
+        TestChildProcess client,
+        TestChildProcess otherClient
+    )
     {
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "here", "here");
-        await ZmqProcessHarness.SendUntilOutputAsync(otherClient, "there", "there");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 2", "2 is prime");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "gcd 1 1", "gcd for 1 1 is 1");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "here", "here");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(otherClient, "there", "there");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "isprime 2", "2 is prime");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "gcd 1 1", "gcd for 1 1 is 1");
         foreach (
             var (line, expectedOutput) in new[]
             {
@@ -94,7 +103,7 @@ public sealed class BrokerEndToEndTests
         )
         {
             var outputTask = otherClient.WaitForOutputLineAsync(text => text == expectedOutput);
-            await ZmqProcessHarness.SendAndExpectAsync(client, line, expectedOutput);
+            await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, line, expectedOutput);
             await outputTask;
         }
 
@@ -103,7 +112,7 @@ public sealed class BrokerEndToEndTests
             await client.WriteInputLineAsync(malformed);
         }
 
-        await ZmqProcessHarness.SendAndExpectAsync(client, "isprime 19", "19 is prime");
-        await ZmqProcessHarness.SendAndExpectAsync(client, "gcd 0 0", "gcd for 0 0 is 0", otherClient);
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, "isprime 19", "19 is prime");
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(client, "gcd 0 0", "gcd for 0 0 is 0", otherClient);
     }
 }

@@ -12,7 +12,7 @@ public sealed class BrokerTests
     public void Chat_line_is_acknowledged_and_published_to_all_clients()
     {
         SendClientMessage("c1 _ hello");
-        AssertEffects("client c1 _ ack", "console Received request: b'hello'", "clients hello");
+        AssertAndClearEffects("client c1 _ ack", "console Received request: b'hello'", "clients hello");
     }
 
     [Fact]
@@ -25,21 +25,21 @@ public sealed class BrokerTests
                 "isprime 7"u8.ToArray(),
             ])
         );
-        AssertEffects(
+        AssertAndClearEffects(
             "client \u0001 _ ack",
             "console Received request: b'isprime 7'",
             "console found keywords",
             "workers isprime 7"
         );
         RecordEffects(Broker.HandleWorkerMessage(["7 is prime"u8.ToArray()]));
-        AssertEffects("console 7 is prime", "clients 7 is prime");
+        AssertAndClearEffects("console 7 is prime", "clients 7 is prime");
     }
 
     [Fact]
     public void Acknowledgment_echoes_the_correlation_id()
     {
         SendClientMessage("c1 0001 _ gcd");
-        AssertEffects(
+        AssertAndClearEffects(
             "client c1 0001 _ ack",
             "console Received request: b'gcd'",
             "console found keywords",
@@ -51,8 +51,8 @@ public sealed class BrokerTests
     public void EchoAll_option_also_publishes_requests_to_clients()
     {
         var broker = new Broker(echoAll: true);
-        RecordEffects(broker.HandleClientMessage(BrokerTestNotation.ParseFrames("c1 _ isprime")));
-        AssertEffects(
+        RecordEffects(broker.HandleClientMessage(BrokerMessageTextNotation.ParseFrames("c1 _ isprime")));
+        AssertAndClearEffects(
             "client c1 _ ack",
             "console Received request: b'isprime'",
             "clients isprime",
@@ -74,7 +74,7 @@ public sealed class BrokerTests
     )
     {
         SendClientMessage(message);
-        AssertEffects(effects);
+        AssertAndClearEffects(effects);
     }
 
     [Fact]
@@ -104,8 +104,8 @@ public sealed class BrokerTests
                 [],
             ])
         );
-        RecordEffects(Broker.HandleWorkerMessage(BrokerTestNotation.ParseFrames("two frames")));
-        AssertEffects(
+        RecordEffects(Broker.HandleWorkerMessage(BrokerMessageTextNotation.ParseFrames("two frames")));
+        AssertAndClearEffects(
             "client \u0001 _ ack",
             "console Received request: b'\\xff'",
             "client \u0001 _ ack",
@@ -121,12 +121,12 @@ public sealed class BrokerTests
     }
 
     private void SendClientMessage(string message) =>
-        RecordEffects(_broker.HandleClientMessage(BrokerTestNotation.ParseFrames(message)));
+        RecordEffects(_broker.HandleClientMessage(BrokerMessageTextNotation.ParseFrames(message)));
 
     private void RecordEffects(IEnumerable<BrokerEffect> effects) =>
-        _recordedEffects.AddRange(effects.Select(BrokerTestNotation.FormatEffect));
+        _recordedEffects.AddRange(effects.Select(BrokerMessageTextNotation.FormatEffect));
 
-    private void AssertEffects(params string[] effects)
+    private void AssertAndClearEffects(params string[] effects)
     {
         Assert.Equal(effects, _recordedEffects);
         _recordedEffects.Clear();

@@ -16,11 +16,11 @@ public sealed class BrokerWorkerTests
         using var requests = new ZmqSocket(context, ZmqSocketType.XPublisher);
         using var responses = new ZmqSocket(context, ZmqSocketType.Subscriber);
         requests.Bind(ZmqEndpoint.ForTcp("127.0.0.1", 0));
-        var outputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", FreePorts.AllocateTcp());
+        var outputEndpoint = ZmqEndpoint.ForTcp("127.0.0.1", TestPortAllocator.AllocateTcp());
         await using var hosts = new InProcessHostRunner();
         hosts.StartHost(
             new BrokerWorker(
-                requests.GetLastEndpoint(),
+                requests.GetBoundEndpoint(),
                 outputEndpoint,
                 RequestKeyword.IsPrimeKeyword,
                 static _ => { },
@@ -29,7 +29,7 @@ public sealed class BrokerWorkerTests
             worker => worker.Run(),
             worker => worker.Stop()
         );
-        var brokerTask = InProcessHostRunner.RunOnThread(() =>
+        var brokerTask = InProcessHostRunner.RunOnDedicatedThread(() =>
         {
             Assert.Equal("\u0001isprime", Encoding.UTF8.GetString(requests.Receive()[0])); // It subscribes.
             requests.Send("isprime 7"u8);

@@ -14,10 +14,10 @@ public sealed class IncompatiblePeerTests
     public async Task Worker_and_client_reconnect_after_an_incompatible_peer()
     {
         await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
-        int[] ports = [.. Enumerable.Range(0, 4).Select(_ => FreePorts.AllocateTcp())];
+        int[] ports = [.. Enumerable.Range(0, 4).Select(_ => TestPortAllocator.AllocateTcp())];
         string[] endpoints = [.. ports.Select(port => ZmqEndpoint.ForTcp("127.0.0.1", port))];
         using var output = new LineDetectingWriter("7 is prime");
-        using var input = new RepeatingLineReader("isprime 7", output.LineWritten);
+        using var input = new RepeatingLineReader("isprime 7", output.ExpectedLineWrittenTask);
         await using var hosts = new InProcessHostRunner();
         hosts.StartHost(
             new BrokerWorker(
@@ -43,7 +43,7 @@ public sealed class IncompatiblePeerTests
             client => client.Stop()
         );
         await InProcessHostRunner
-            .RunOnThread(() => RunIncompatiblePeers(endpoints))
+            .RunOnDedicatedThread(() => RunIncompatiblePeers(endpoints))
             .WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
         hosts.StartHost(
             new BrokerHost(
@@ -55,7 +55,10 @@ public sealed class IncompatiblePeerTests
             broker => broker.Run(),
             broker => broker.Stop()
         );
-        await output.LineWritten.WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken);
+        await output.ExpectedLineWrittenTask.WaitAsync(
+            Eventually.DefaultTimeout,
+            TestContext.Current.CancellationToken
+        );
     }
 
     /// <summary>Listens with sockets that speak to no other kind, until each has sent somebody away.</summary>
@@ -79,23 +82,26 @@ public sealed class IncompatiblePeerTests
     {
         private static readonly TimeSpan RepeatInterval = TimeSpan.FromMilliseconds(100);
 
-        private int _remainingRepeats = (int)(Eventually.DefaultTimeout / RepeatInterval);
+        private int _remainingRepeatCount = (int)(Eventually.DefaultTimeout / RepeatInterval);
 
-        public override string? ReadLine() => --_remainingRepeats < 0 || stopSignal.Wait(RepeatInterval) ? null : line;
+        public override string? ReadLine() =>
+            --_remainingRepeatCount < 0 || stopSignal.Wait(RepeatInterval) ? null : line;
     }
 
     /// <summary>A console that waits for a line.</summary>
     private sealed class LineDetectingWriter(string line) : StringWriter
     {
-        private readonly TaskCompletionSource _lineWritten = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource _expectedLineSignal = new(
+            TaskCreationOptions.RunContinuationsAsynchronously
+        );
 
-        public Task LineWritten => _lineWritten.Task;
+        public Task ExpectedLineWrittenTask => _expectedLineSignal.Task;
 
         public override void WriteLine(string? value)
         {
             if (value == line)
             {
-                _lineWritten.TrySetResult();
+                _expectedLineSignal.TrySetResult();
             }
         }
     }

@@ -10,11 +10,11 @@ public sealed class WorkerCrashTests
         await using var harness = new ZmqProcessHarness();
         await harness.StartBrokerAsync();
         var client = harness.StartOrdoProcess("client");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "here", "here");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "here", "here");
         await CrashWorkerWithRequestAsync(harness, client, "isprime 7");
 
         harness.StartOrdoProcess("primer");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 11", "11 is prime");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "isprime 11", "11 is prime");
 
         Assert.DoesNotContain("7 is prime", client.OutputLines);
     }
@@ -26,7 +26,7 @@ public sealed class WorkerCrashTests
         await harness.StartBrokerAsync();
         var client = harness.StartOrdoProcess("client");
         harness.StartOrdoProcess("primer");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 11", "11 is prime");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "isprime 11", "11 is prime");
 
         await CrashWorkerWithRequestAsync(harness, client, "isprime 7");
 
@@ -34,11 +34,25 @@ public sealed class WorkerCrashTests
     }
 
     /// <summary>Starts a worker that never answers, and kills it once it has received the request.</summary>
-    private static async Task CrashWorkerWithRequestAsync(ZmqProcessHarness harness, TestProcess client, string request)
+    private static async Task CrashWorkerWithRequestAsync(
+        ZmqProcessHarness harness,
+        TestChildProcess client,
+        string request
+    )
     {
         var worker = harness.StartPythonPeer("stuck");
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "isprime 2", "received isprime 2", outputSource: worker);
-        await ZmqProcessHarness.SendAndExpectAsync(client, request, $"received {request}", outputSource: worker);
-        await worker.KillAsync();
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(
+            client,
+            "isprime 2",
+            "received isprime 2",
+            outputSource: worker
+        );
+        await ZmqProcessHarness.SendLineAndWaitForOutputAsync(
+            client,
+            request,
+            $"received {request}",
+            outputSource: worker
+        );
+        await worker.KillAndWaitAsync();
     }
 }

@@ -20,20 +20,20 @@ public sealed class ZmqCommandTests
     [InlineData(2, "primer 5002 0", "worker_outputs must be 1 to 65535, not '0'")]
     [InlineData(2, "client 5000 5001 --host a_b!", "The host must be a name or an IP address of 1 to 255 characters")]
     public async Task Invalid_arguments_print_a_one_line_error(int code, string arguments, string expectedError) =>
-        await AssertFailsAsync(code, arguments, expectedError);
+        await AssertCommandFailsAsync(code, arguments, expectedError);
 
     [Fact]
     public async Task Broker_fails_to_listen_on_a_non_local_address()
     {
         await using var harness = new ZmqProcessHarness(); // It skips this where libzmq is not to be had.
-        await AssertFailsAsync(
+        await AssertCommandFailsAsync(
             1,
             "broker 31999 5001 5002 5003 --host 192.0.2.1",
             "the broker cannot listen on 192.0.2.1:31999: "
         );
     }
 
-    private static async Task AssertFailsAsync(int code, string arguments, string expectedError)
+    private static async Task AssertCommandFailsAsync(int code, string arguments, string expectedError)
     {
         var result = await WorkCommandRunner.RunAsync(["zmq", .. arguments.Split(' ')]);
         Assert.Equal(code, result.ExitCode);
@@ -64,7 +64,7 @@ public sealed class ZmqCommandTests
         Prerequisite.Require(Socket.OSSupportsIPv6, "IPv6");
         await harness.StartBrokerAsync("--host", "::1");
         var client = harness.StartOrdoProcess("client", "--host", host);
-        await ZmqProcessHarness.SendUntilOutputAsync(client, "hello", "hello");
+        await ZmqProcessHarness.ResendLineUntilOutputAppearsAsync(client, "hello", "hello");
     }
 
     [Theory]
@@ -89,7 +89,7 @@ public sealed class ZmqCommandTests
     [Fact]
     public void Missing_libzmq_error_names_the_package_to_install()
     {
-        var failure = Assert.Throws<CommandException>(() => LibzmqLoader.Load(["libnowhere.so.5"]));
+        var failure = Assert.Throws<CommandException>(() => LibzmqLoader.LoadFirstAvailable(["libnowhere.so.5"]));
         Assert.Equal(CommandException.FailureExitCode, failure.ExitCode);
         Assert.Contains(
             "(libnowhere.so.5) is not installed: install the package libzmq5 (Debian, Ubuntu)",

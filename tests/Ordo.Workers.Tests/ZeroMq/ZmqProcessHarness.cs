@@ -14,18 +14,18 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
     /// </summary>
     private static readonly TimeSpan ResendInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly string[] _ports = [.. Enumerable.Range(0, 4).Select(_ => $"{FreePorts.AllocateTcp()}")];
-    private readonly List<TestProcess> _processes = [];
+    private readonly string[] _ports = [.. Enumerable.Range(0, 4).Select(_ => $"{TestPortAllocator.AllocateTcp()}")];
+    private readonly List<TestChildProcess> _processes = [];
 
     public ZmqProcessHarness() =>
         Prerequisite.Require(Record.Exception(LibzmqLoader.EnsureLoaded) is null, "the package libzmq5");
 
     /// <summary>Starts <c>ordo work zmq …</c> with the ports that the role takes.</summary>
-    public TestProcess StartOrdoProcess(string role, params string[] options) =>
-        TrackProcess(WorkCommandRunner.Start(["zmq", role, .. GetPorts(role), .. options]));
+    public TestChildProcess StartOrdoProcess(string role, params string[] options) =>
+        TrackProcessForDisposal(WorkCommandRunner.Start(["zmq", role, .. GetPortsForRole(role), .. options]));
 
     /// <summary>Starts our broker and waits until it listens.</summary>
-    public async Task<TestProcess> StartBrokerAsync(params string[] options)
+    public async Task<TestChildProcess> StartBrokerAsync(params string[] options)
     {
         var broker = StartOrdoProcess("broker", options);
         await broker.WaitForErrorLineAsync(line => line.Contains("listens", StringComparison.Ordinal));
@@ -33,15 +33,15 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
     }
 
     /// <summary>Starts a role of the peer.</summary>
-    public TestProcess StartPythonPeer(string role) =>
-        TrackProcess(Python.StartScript("ZeroMq/zmq_peer.py", ["zmq"], [role, .. GetPorts(role)]));
+    public TestChildProcess StartPythonPeer(string role) =>
+        TrackProcessForDisposal(Python.StartScript("ZeroMq/zmq_peer.py", ["zmq"], [role, .. GetPortsForRole(role)]));
 
     /// <summary>Types a line again and again until another one is shown.</summary>
-    public static async Task SendUntilOutputAsync(
-        TestProcess client,
+    public static async Task ResendLineUntilOutputAppearsAsync(
+        TestChildProcess client,
         string line,
         string expectedOutput,
-        TestProcess? outputSource = null
+        TestChildProcess? outputSource = null
     )
     {
         var outputTask = (outputSource ?? client).WaitForOutputLineAsync(text => text == expectedOutput);
@@ -57,11 +57,11 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
     }
 
     /// <summary>Types a line and waits for another one.</summary>
-    public static async Task SendAndExpectAsync(
-        TestProcess client,
+    public static async Task SendLineAndWaitForOutputAsync(
+        TestChildProcess client,
         string line,
         string expectedOutput,
-        TestProcess? outputSource = null
+        TestChildProcess? outputSource = null
     )
     {
         var outputTask = (outputSource ?? client).WaitForOutputLineAsync(text => text == expectedOutput);
@@ -77,7 +77,7 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
         }
     }
 
-    private string[] GetPorts(string role) =>
+    private string[] GetPortsForRole(string role) =>
         role switch
         {
             "broker" or "server" => _ports,
@@ -85,7 +85,7 @@ internal sealed class ZmqProcessHarness : IAsyncDisposable
             _ => _ports[2..],
         };
 
-    private TestProcess TrackProcess(TestProcess process)
+    private TestChildProcess TrackProcessForDisposal(TestChildProcess process)
     {
         _processes.Add(process);
         return process;

@@ -18,7 +18,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
     /// <summary>
     /// Runs etcd, tells its process id, and ends it when the standard input is closed: at the latest when we are gone.
     /// </summary>
-    private const string SupervisorScript = """
+    private const string SupervisorShellScript = """
         trap '' INT TERM HUP # Signals of the terminal are for us alone.
         exec 3<&0
         "$@" < /dev/null > /dev/null 2>&1 &
@@ -29,7 +29,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         """;
 
     private readonly List<Process> _supervisorProcesses = [];
-    private readonly List<int> _processIds = [];
+    private readonly List<int> _etcdProcessIds = [];
 
     private EtcdCluster(int memberCount) =>
         Members = ClusterFile.Create(memberCount, ClusterPorts.FindFreeBasePort(memberCount)).Members;
@@ -38,11 +38,11 @@ internal sealed class EtcdCluster : IAsyncDisposable
     public IReadOnlyList<ClusterFileMember> Members { get; }
 
     /// <summary>The processes of the members.</summary>
-    public IReadOnlyList<int> ProcessIds => _processIds;
+    public IReadOnlyList<int> EtcdProcessIds => _etcdProcessIds;
 
     /// <summary>Looks whether the program is there.</summary>
     /// <exception cref="CommandException">It is not.</exception>
-    public static void EnsureInstalled()
+    public static void ThrowIfNotInstalled()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
         if (!folders.Any(folder => File.Exists(Path.Combine(folder, ExecutableName))))
@@ -97,7 +97,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         string[] arguments =
         [
             "-c",
-            SupervisorScript,
+            SupervisorShellScript,
             "sh",
             ExecutableName,
             "--name",
@@ -128,7 +128,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
                 }
             )!;
             _supervisorProcesses.Add(supervisor);
-            _processIds.Add(
+            _etcdProcessIds.Add(
                 int.Parse(
                     await supervisor.StandardOutput.ReadLineAsync() ?? "",
                     NumberStyles.None,

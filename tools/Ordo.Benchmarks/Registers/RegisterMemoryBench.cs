@@ -16,7 +16,7 @@ internal static class RegisterMemoryBench
 
     public static void Run()
     {
-        Measure(usesIdempotencyKeys: true, usesRegister: true); // The code is compiled.
+        MeasureMemoryAndTimePerId(usesIdempotencyKeys: true, usesRegister: true); // The code is compiled.
         var table = new TextTable("a million of", "MB", "µs each");
         foreach (
             var (usesRegister, usesIdempotencyKeys) in new[]
@@ -28,7 +28,7 @@ internal static class RegisterMemoryBench
             }
         )
         {
-            var (megabytes, microseconds) = Measure(usesIdempotencyKeys, usesRegister);
+            var (megabytes, microseconds) = MeasureMemoryAndTimePerId(usesIdempotencyKeys, usesRegister);
             table.AddRow(
                 $"{(usesRegister ? "numbers with a line in a register" : "ids")}{(usesIdempotencyKeys ? ", with keys" : "")}",
                 $"{megabytes:F0}",
@@ -36,10 +36,13 @@ internal static class RegisterMemoryBench
             );
         }
 
-        table.Write();
+        table.WriteToConsole();
     }
 
-    private static (double Megabytes, double Microseconds) Measure(bool usesIdempotencyKeys, bool usesRegister)
+    private static (double Megabytes, double MicrosecondsPerId) MeasureMemoryAndTimePerId(
+        bool usesIdempotencyKeys,
+        bool usesRegister
+    )
     {
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var (state, writer, number) = (new OrdoState(), new ByteWriter(), 0UL);

@@ -14,12 +14,12 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
 {
     private static readonly DateOnly DocumentDate = new(2026, 12, 24);
 
-    private readonly OrdoClient[] _clients =
+    private readonly OrdoClient[] _clientsByMember =
     [
-        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })),
+        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.ApiAddress.Url } })),
     ];
-    private readonly ApiClient _apiClient = new([.. members.Select(member => member.Server)]);
-    private ISequence[] _sequences = [];
+    private readonly ApiClient _apiClient = new([.. members.Select(member => member.ApiAddress)]);
+    private ISequence[] _sequencesByMember = [];
     private int _runCount;
 
     public int MemberCount => members.Count;
@@ -27,12 +27,12 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
     public Task<int> FindLeaderIndexAsync(CancellationToken stop) => idWorkload.FindLeaderIndexAsync(stop);
 
     /// <summary>Every run begins with an empty register: all that it was given is called archived.</summary>
-    public void BeginRun()
+    public void RestartIdNumberingForNewRun()
     {
         if (_runCount > 0)
         {
             _apiClient.Send(
-                new ApiRequest("POST", $"/v1/sequences/{_sequences[0].Name}/archive")
+                new ApiRequest("POST", $"/v1/sequences/{_sequencesByMember[0].Name}/archive")
                 {
                     Body = $"{{\"position\":{long.MaxValue}}}",
                 }
@@ -40,18 +40,18 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
         }
 
         _runCount++;
-        _sequences = [.. _clients.Select(client => client.GetSequence($"bench-numbers-{_runCount}"))];
-        _sequences[0]
+        _sequencesByMember = [.. _clientsByMember.Select(client => client.GetSequence($"bench-numbers-{_runCount}"))];
+        _sequencesByMember[0]
             .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year))
             .GetAwaiter()
             .GetResult();
     }
 
     public async ValueTask<long> RequestIdsAsync(int member) =>
-        (await _sequences[member].NextAsync(DocumentDate)).First;
+        (await _sequencesByMember[member].NextAsync(DocumentDate)).First;
 
-    public MemberResourceUsage GetResourceUsage() => idWorkload.GetResourceUsage();
+    public MemberResourceUsage GetTotalMemberResourceUsage() => idWorkload.GetTotalMemberResourceUsage();
 
     public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+        await Task.WhenAll(_clientsByMember.Select(client => client.DisposeAsync().AsTask()));
 }

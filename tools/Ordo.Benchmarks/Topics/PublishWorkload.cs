@@ -10,32 +10,32 @@ internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<Ben
 {
     private static readonly byte[] MessagePayload = new byte[100];
 
-    private readonly OrdoClient[] _clients =
+    private readonly OrdoClient[] _clientsByMember =
     [
-        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } })),
+        .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.ApiAddress.Url } })),
     ];
-    private ITopic[] _topics = [];
+    private ITopic[] _topicsByMember = [];
     private int _runCount;
 
     public int MemberCount => members.Count;
 
     public Task<int> FindLeaderIndexAsync(CancellationToken stop) => idWorkload.FindLeaderIndexAsync(stop);
 
-    public void BeginRun()
+    public void RestartIdNumberingForNewRun()
     {
         if (_runCount > 0)
         {
-            _topics[0].RemoveAsync().GetAwaiter().GetResult(); // Every run begins with as much room.
+            _topicsByMember[0].RemoveAsync().GetAwaiter().GetResult(); // Every run begins with as much room.
         }
 
         _runCount++;
-        _topics = [.. _clients.Select(client => client.GetTopic($"bench-{_runCount}"))];
+        _topicsByMember = [.. _clientsByMember.Select(client => client.GetTopic($"bench-{_runCount}"))];
     }
 
-    public ValueTask<long> RequestIdsAsync(int member) => _topics[member].PublishAsync(MessagePayload);
+    public ValueTask<long> RequestIdsAsync(int member) => _topicsByMember[member].PublishAsync(MessagePayload);
 
-    public MemberResourceUsage GetResourceUsage() => idWorkload.GetResourceUsage();
+    public MemberResourceUsage GetTotalMemberResourceUsage() => idWorkload.GetTotalMemberResourceUsage();
 
     public async ValueTask DisposeAsync() =>
-        await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
+        await Task.WhenAll(_clientsByMember.Select(client => client.DisposeAsync().AsTask()));
 }

@@ -15,10 +15,10 @@ internal static class TopicReadersBench
     /// <summary>Runs the three, one after the other, on a cluster of its own.</summary>
     public static async Task RunAsync(IReadOnlyList<BenchMember> members, TimeSpan duration, CancellationToken stop)
     {
-        await using var publisher = new OrdoClient(new OrdoClientOptions { Endpoints = { members[0].Server.Url } });
-        await using var reader = new OrdoClient(new OrdoClientOptions { Endpoints = { members[1].Server.Url } });
+        await using var publisher = new OrdoClient(new OrdoClientOptions { Endpoints = { members[0].ApiAddress.Url } });
+        await using var reader = new OrdoClient(new OrdoClientOptions { Endpoints = { members[1].ApiAddress.Url } });
         var table = new TextTable("what", "figure");
-        var (p50, p99) = await MeasureLatencyAsync(
+        var (p50, p99) = await MeasurePublishToReadLatencyAsync(
             publisher.GetTopic("delay"),
             reader.GetTopic("delay"),
             perSecond: 1000,
@@ -29,7 +29,7 @@ internal static class TopicReadersBench
         table.AddRow("p99 ms", $"{p99:F2}");
         table.AddRow(
             "replay by one reader, messages/s",
-            $"{await MeasureReplayAsync(publisher.GetTopic("replay"), reader.GetTopic("replay"), stop):F0}"
+            $"{await MeasureReplayThroughputAsync(publisher.GetTopic("replay"), reader.GetTopic("replay"), stop):F0}"
         );
         var (received, expected, slowest) = await MeasureFanOutAsync(
             members,
@@ -38,7 +38,7 @@ internal static class TopicReadersBench
             stop
         );
         table.AddRow($"{FanOutReaderCount} readers, 100 messages/s: all have the last one after, ms", $"{slowest:F0}");
-        table.Write();
+        table.WriteToConsole();
         if (received != expected)
         {
             throw new CommandException($"A message was lost or doubled: {received} were read, not {expected}.");
@@ -47,7 +47,7 @@ internal static class TopicReadersBench
         Console.Out.WriteLine($"No message was lost or doubled: {received} read.");
     }
 
-    private static async Task<(double P50, double P99)> MeasureLatencyAsync(
+    private static async Task<(double P50, double P99)> MeasurePublishToReadLatencyAsync(
         ITopic publisher,
         ITopic reader,
         int perSecond,
@@ -88,7 +88,11 @@ internal static class TopicReadersBench
         return (measured[measured.Count / 2], measured[measured.Count * 99 / 100]);
     }
 
-    private static async Task<double> MeasureReplayAsync(ITopic publisher, ITopic reader, CancellationToken stop)
+    private static async Task<double> MeasureReplayThroughputAsync(
+        ITopic publisher,
+        ITopic reader,
+        CancellationToken stop
+    )
     {
         const int batches = 1000;
         var batch = Enumerable.Repeat(new NewMessage(new byte[100]), 1000).ToArray();
@@ -126,7 +130,7 @@ internal static class TopicReadersBench
     {
         await publisher.CreateAsync(cancellationToken: stop);
         var clients = members
-            .Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.Server.Url } }))
+            .Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.ApiAddress.Url } }))
             .ToList();
         var count = (int)(100 * duration.TotalSeconds);
         var received = 0L;

@@ -8,7 +8,7 @@ namespace Ordo.Chord.Simulator.Charts;
 internal readonly record struct ChartPoint(double X, double Y, double? ErrorBarLow = null, double? ErrorBarHigh = null);
 
 /// <summary>What a line means, and so how it is drawn.</summary>
-internal enum ChartLineKind
+internal enum ChartSeriesKind
 {
     /// <summary>What was measured: a line with marks.</summary>
     Measured,
@@ -21,7 +21,7 @@ internal enum ChartLineKind
 /// <param name="Name">What the legend calls it.</param>
 /// <param name="Kind">What it means.</param>
 /// <param name="Points">Its points, from left to right.</param>
-internal sealed record ChartLine(string Name, ChartLineKind Kind, IReadOnlyList<ChartPoint> Points);
+internal sealed record ChartSeries(string Name, ChartSeriesKind Kind, IReadOnlyList<ChartPoint> Points);
 
 /// <summary>A value on an axis that is written out.</summary>
 internal readonly record struct AxisTick(double Value, string Label);
@@ -51,7 +51,7 @@ internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnly
         var ticks = new AxisTick[steps + 1];
         for (var i = 0; i < ticks.Length; i++)
         {
-            ticks[i] = new AxisTick(i * step, NumberText.FormatCompact(i * step * scale) + unit);
+            ticks[i] = new AxisTick(i * step, NumberText.FormatWithoutTrailingZeros(i * step * scale) + unit);
         }
 
         return new ChartAxis(label, 0, steps * step, ticks);
@@ -78,15 +78,15 @@ internal sealed record ChartAxis(string Label, double Min, double Max, IReadOnly
 /// <param name="Description">The same in a sentence or two, with its result, for whoever cannot see it.</param>
 /// <param name="XAxis">The axis below.</param>
 /// <param name="YAxis">The axis on the left.</param>
-/// <param name="Lines">The lines; four at most can be told from each other.</param>
+/// <param name="DataSeries">The lines; four at most can be told from each other.</param>
 internal sealed record Chart(
     string Title,
     string Description,
     ChartAxis XAxis,
     ChartAxis YAxis,
-    IReadOnlyList<ChartLine> Lines
+    IReadOnlyList<ChartSeries> DataSeries
 )
 {
     /// <summary>How many lines have looks of their own.</summary>
-    public const int MaxLines = 4;
+    public const int MaxSeriesCount = 4;
 }

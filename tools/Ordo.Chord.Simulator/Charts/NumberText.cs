@@ -8,13 +8,13 @@ internal static class NumberText
     /// <summary>
     /// A number with as many digits as it needs, six behind the point at most, and its thousands apart.
     /// </summary>
-    public static string FormatCompact(double value) =>
+    public static string FormatWithoutTrailingZeros(double value) =>
         Math.Abs(value) >= 10_000
-            ? FormatGrouped((long)value)
+            ? FormatWithThousandsSeparator((long)value)
             : Math.Round(value, 6).ToString("0.######", CultureInfo.InvariantCulture);
 
     /// <summary>A whole number, its thousands apart from 10 000 on.</summary>
-    public static string FormatGrouped(long value) =>
+    public static string FormatWithThousandsSeparator(long value) =>
         Math.Abs(value) < 10_000
             ? value.ToString(CultureInfo.InvariantCulture)
             : value.ToString("#,0", CultureInfo.InvariantCulture).Replace(',', '\u202f');

@@ -9,7 +9,7 @@ namespace Ordo.Chord.Simulator.Charts;
 /// </summary>
 internal static class SvgChartRenderer
 {
-    private const double Width = 760;
+    private const double ChartWidth = 760;
     private const double LeftMargin = 68;
     private const double RightMargin = 24;
     private const double PlotHeight = 300;
@@ -17,7 +17,7 @@ internal static class SvgChartRenderer
     private const double LegendRowHeight = 20;
     private const double BottomMargin = 58;
     private const double ErrorBarCapWidth = 3.5;
-    private const double LegendColumnWidth = (Width - LeftMargin - RightMargin) / 2;
+    private const double LegendColumnWidth = (ChartWidth - LeftMargin - RightMargin) / 2;
 
     /// <summary>How far apart the ranges of several lines stand at one place, so that each can be seen.</summary>
     private const double ErrorBarSpacing = 7;
@@ -46,21 +46,21 @@ internal static class SvgChartRenderer
     /// <summary>The file's text.</summary>
     public static string Render(Chart chart)
     {
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(chart.Lines.Count, Chart.MaxLines);
-        var top = TitleHeight + (LegendRowHeight * ((chart.Lines.Count + 1) / 2)) + 14;
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(chart.DataSeries.Count, Chart.MaxSeriesCount);
+        var top = TitleHeight + (LegendRowHeight * ((chart.DataSeries.Count + 1) / 2)) + 14;
         var height = top + PlotHeight + BottomMargin;
         var plot = new PlotArea(chart, top);
         var styles = string.Concat(
             Enumerable
-                .Range(1, Chart.MaxLines)
+                .Range(1, Chart.MaxSeriesCount)
                 .Select(static number =>
                     $".stroke-{number} {{ stroke: var(--line-{number}); }}\n.fill-{number} {{ fill: var(--line-{number}); }}\n"
                 )
         );
         var root = CreateElement(
             "svg",
-            ("viewBox", $"0 0 {FormatCoordinate(Width)} {FormatCoordinate(height)}"),
-            ("width", FormatCoordinate(Width)),
+            ("viewBox", $"0 0 {FormatCoordinate(ChartWidth)} {FormatCoordinate(height)}"),
+            ("width", FormatCoordinate(ChartWidth)),
             ("height", FormatCoordinate(height)),
             ("role", "img"),
             ("aria-labelledby", "title description")
@@ -72,7 +72,7 @@ internal static class SvgChartRenderer
             CreateElement(
                 "rect",
                 ("class", "paper"),
-                ("width", FormatCoordinate(Width)),
+                ("width", FormatCoordinate(ChartWidth)),
                 ("height", FormatCoordinate(height)),
                 ("rx", "8")
             ),
@@ -80,14 +80,14 @@ internal static class SvgChartRenderer
             CreateLegend(chart),
             CreateAxes(chart, plot)
         );
-        var linesWithErrorBars = chart.Lines.Count(HasErrorBars);
+        var linesWithErrorBars = chart.DataSeries.Count(HasErrorBars);
         var errorBarIndex = 0;
-        for (var i = 0; i < chart.Lines.Count; i++)
+        for (var i = 0; i < chart.DataSeries.Count; i++)
         {
-            var shift = HasErrorBars(chart.Lines[i])
+            var shift = HasErrorBars(chart.DataSeries[i])
                 ? (errorBarIndex++ - ((linesWithErrorBars - 1) / 2.0)) * ErrorBarSpacing
                 : 0;
-            root.Add(CreateLine(chart.Lines[i], i, shift, plot));
+            root.Add(CreateSeriesElement(chart.DataSeries[i], i, shift, plot));
         }
 
         return root + "\n";
@@ -96,22 +96,22 @@ internal static class SvgChartRenderer
     private static XElement CreateLegend(Chart chart)
     {
         var legend = CreateElement("g");
-        for (var i = 0; i < chart.Lines.Count; i++)
+        for (var i = 0; i < chart.DataSeries.Count; i++)
         {
             var (x, y) = (LeftMargin + (i % 2 * LegendColumnWidth), TitleHeight + (i / 2 * LegendRowHeight));
             legend.Add(
                 CreateElement(
                     "path",
-                    ("class", GetLineCssClass(chart.Lines[i], i)),
+                    ("class", GetSeriesCssClass(chart.DataSeries[i], i)),
                     ("d", $"M{FormatCoordinate(x)} {FormatCoordinate(y)}h28")
                 )
             );
-            if (chart.Lines[i].Kind == ChartLineKind.Measured)
+            if (chart.DataSeries[i].Kind == ChartSeriesKind.Measured)
             {
-                legend.Add(CreateMarker(i, x + 14, y));
+                legend.Add(CreateDataPointMarker(i, x + 14, y));
             }
 
-            legend.Add(CreateText(x + 36, y + 4.5, chart.Lines[i].Name, "name"));
+            legend.Add(CreateText(x + 36, y + 4.5, chart.DataSeries[i].Name, "name"));
         }
 
         return legend;
@@ -129,7 +129,7 @@ internal static class SvgChartRenderer
                     ("class", "grid"),
                     (
                         "d",
-                        $"M{FormatCoordinate(LeftMargin)} {FormatCoordinate(y)}H{FormatCoordinate(Width - RightMargin)}"
+                        $"M{FormatCoordinate(LeftMargin)} {FormatCoordinate(y)}H{FormatCoordinate(ChartWidth - RightMargin)}"
                     )
                 ),
                 CreateText(LeftMargin - 9, y + 4.5, tick.Label, anchor: "end")
@@ -143,7 +143,7 @@ internal static class SvgChartRenderer
                 ("class", "axis"),
                 (
                     "d",
-                    $"M{FormatCoordinate(LeftMargin)} {FormatCoordinate(bottom)}H{FormatCoordinate(Width - RightMargin)}"
+                    $"M{FormatCoordinate(LeftMargin)} {FormatCoordinate(bottom)}H{FormatCoordinate(ChartWidth - RightMargin)}"
                 )
             )
         );
@@ -161,14 +161,15 @@ internal static class SvgChartRenderer
         label.Add(new XAttribute("transform", $"rotate(-90 18 {FormatCoordinate(middle)})"));
         axes.Add(
             label,
-            CreateText((LeftMargin + Width - RightMargin) / 2, bottom + 44, chart.XAxis.Label, anchor: "middle")
+            CreateText((LeftMargin + ChartWidth - RightMargin) / 2, bottom + 44, chart.XAxis.Label, anchor: "middle")
         );
         return axes;
     }
 
-    private static bool HasErrorBars(ChartLine line) => line.Points.Any(static point => point.ErrorBarLow is not null);
+    private static bool HasErrorBars(ChartSeries line) =>
+        line.Points.Any(static point => point.ErrorBarLow is not null);
 
-    private static XElement CreateLine(ChartLine line, int index, double shift, PlotArea plot)
+    private static XElement CreateSeriesElement(ChartSeries line, int index, double shift, PlotArea plot)
     {
         var group = CreateElement("g");
         foreach (var point in line.Points)
@@ -197,21 +198,23 @@ internal static class SvgChartRenderer
                 $"{FormatCoordinate(plot.ToPixelX(point.X) + shift)} {FormatCoordinate(plot.ToPixelY(point.Y))}"
             )
         );
-        group.Add(CreateElement("path", ("class", GetLineCssClass(line, index)), ("d", "M" + pathData)));
-        if (line.Kind == ChartLineKind.Measured)
+        group.Add(CreateElement("path", ("class", GetSeriesCssClass(line, index)), ("d", "M" + pathData)));
+        if (line.Kind == ChartSeriesKind.Measured)
         {
             group.Add(
-                line.Points.Select(point => CreateMarker(index, plot.ToPixelX(point.X) + shift, plot.ToPixelY(point.Y)))
+                line.Points.Select(point =>
+                    CreateDataPointMarker(index, plot.ToPixelX(point.X) + shift, plot.ToPixelY(point.Y))
+                )
             );
         }
 
         return group;
     }
 
-    private static string GetLineCssClass(ChartLine line, int index) =>
-        $"line{(line.Kind == ChartLineKind.Reference ? " reference" : "")} stroke-{index + 1}";
+    private static string GetSeriesCssClass(ChartSeries line, int index) =>
+        $"line{(line.Kind == ChartSeriesKind.Reference ? " reference" : "")} stroke-{index + 1}";
 
-    private static XElement CreateMarker(int index, double x, double y)
+    private static XElement CreateDataPointMarker(int index, double x, double y)
     {
         var shape = index switch
         {
@@ -251,10 +254,11 @@ internal static class SvgChartRenderer
     private sealed class PlotArea(Chart chart, double top)
     {
         public double ToPixelX(double value) =>
-            LeftMargin + (Normalize(chart.XAxis, value) * (Width - LeftMargin - RightMargin));
+            LeftMargin + (ToAxisFraction(chart.XAxis, value) * (ChartWidth - LeftMargin - RightMargin));
 
-        public double ToPixelY(double value) => top + ((1 - Normalize(chart.YAxis, value)) * PlotHeight);
+        public double ToPixelY(double value) => top + ((1 - ToAxisFraction(chart.YAxis, value)) * PlotHeight);
 
-        private static double Normalize(ChartAxis axis, double value) => (value - axis.Min) / (axis.Max - axis.Min);
+        private static double ToAxisFraction(ChartAxis axis, double value) =>
+            (value - axis.Min) / (axis.Max - axis.Min);
     }
 }

@@ -13,7 +13,7 @@ internal sealed class GlobalRingState
     public GlobalRingState(ChordSimulationWorld world)
     {
         World = world;
-        var nodes = world.GetNodes();
+        var nodes = world.GetLiveNodes();
         nodes.RemoveAll(node => !node.IsOnRing);
         nodes.Sort(static (left, right) => left.Self.Id.CompareTo(right.Self.Id));
         Nodes = nodes;
@@ -55,6 +55,6 @@ internal sealed class GlobalRingState
     }
 
     /// <summary>The version in which a node holds a key that has a text; null when it holds none.</summary>
-    public static EntryVersion? GetLiveVersion(SimulatedChordNode node, EntryName name) =>
+    public static EntryVersion? GetLiveEntryVersion(SimulatedChordNode node, EntryName name) =>
         node.ChordNode.Store.Find(name) is { IsTombstone: false } entry ? entry.Version : null;
 }

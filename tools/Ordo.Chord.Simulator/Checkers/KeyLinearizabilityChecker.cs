@@ -16,7 +16,7 @@ internal static class KeyLinearizabilityChecker
 
     /// <summary>Throws when the answers about some key fit no order.</summary>
     /// <returns>How many keys were too hard to check.</returns>
-    public static int Check(OperationHistory history)
+    public static int CheckAndCountInconclusiveKeys(OperationHistory history)
     {
         var inconclusiveCount = 0;
         foreach (var (key, operations) in history.OperationsByKey)
@@ -49,16 +49,16 @@ internal static class KeyLinearizabilityChecker
         switch (operation.Kind)
         {
             case OperationKind.Put:
-                after = operation.Text;
+                after = operation.ValueToWrite;
                 return true;
             case OperationKind.PutIfAbsent:
-                after = before ?? operation.Text;
+                after = before ?? operation.ValueToWrite;
                 return !isOutcomeKnown || operation.Outcome == OutcomeKind.Success == before is null;
             case OperationKind.Remove:
                 after = null;
                 return !isOutcomeKnown || operation.Outcome == OutcomeKind.Success == before is not null;
             case OperationKind.Get:
-                return operation.ReturnedText == before;
+                return operation.ReturnedValue == before;
             default:
                 return operation.Outcome == OutcomeKind.Success == before is not null;
         }
@@ -71,7 +71,7 @@ internal static class KeyLinearizabilityChecker
         private readonly HashSet<(ulong, ulong, string?)> _visitedStates = [];
         private readonly ulong[] _operationHashes;
         private int _remainingOperationCount;
-        private int _stepCount;
+        private int _searchStepCount;
         private (ulong A, ulong B) _linearizedSetHash;
 
         public LinearizationSearch(IReadOnlyList<KeyOperation> operations)
@@ -99,7 +99,7 @@ internal static class KeyLinearizabilityChecker
         public bool? Run()
         {
             var found = SearchFrom(0, null);
-            return _stepCount > MaxSearchSteps ? null : found;
+            return _searchStepCount > MaxSearchSteps ? null : found;
         }
 
         /// <summary>
@@ -113,7 +113,7 @@ internal static class KeyLinearizabilityChecker
             }
 
             if (
-                ++_stepCount > MaxSearchSteps
+                ++_searchStepCount > MaxSearchSteps
                 || !_visitedStates.Add((_linearizedSetHash.A, _linearizedSetHash.B, text))
             )
             {

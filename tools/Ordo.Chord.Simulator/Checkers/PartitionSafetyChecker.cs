@@ -25,8 +25,8 @@ internal static class PartitionSafetyChecker
             foreach (var operation in operations)
             {
                 if (
-                    operation.ReturnedText is { } returnedText
-                    && FindWriteOfText(operations, partitionedAt, returnedText) is null
+                    operation.ReturnedValue is { } returnedText
+                    && FindWriteOfValue(operations, partitionedAt, returnedText) is null
                 )
                 {
                     throw new InvariantViolationException(
@@ -38,7 +38,7 @@ internal static class PartitionSafetyChecker
 
             if (
                 finalTexts.TryGetValue(key, out var text)
-                && ValidateFinalText(operations, partitionedAt, text) is { } error
+                && ValidateFinalValue(operations, partitionedAt, text) is { } error
             )
             {
                 throw new InvariantViolationException(
@@ -50,9 +50,13 @@ internal static class PartitionSafetyChecker
     }
 
     /// <summary>What is wrong with a text in the end; null when nothing is.</summary>
-    public static string? ValidateFinalText(IReadOnlyList<KeyOperation> operations, Instant partitionedAt, string? text)
+    public static string? ValidateFinalValue(
+        IReadOnlyList<KeyOperation> operations,
+        Instant partitionedAt,
+        string? text
+    )
     {
-        var writer = text is null ? null : FindWriteOfText(operations, partitionedAt, text);
+        var writer = text is null ? null : FindWriteOfValue(operations, partitionedAt, text);
         if (text is not null && writer is null)
         {
             return "nobody wrote it";
@@ -61,7 +65,7 @@ internal static class PartitionSafetyChecker
         foreach (var later in operations)
         {
             if (
-                IsAcknowledged(later)
+                IsAcknowledgedWrite(later)
                 && later.CompletedAt < partitionedAt
                 && writer is { IsOutcomeKnown: true }
                 && writer.CompletedAt < later.StartedAt
@@ -71,7 +75,7 @@ internal static class PartitionSafetyChecker
             }
         }
 
-        return text is null && FindSurvivingWrite(operations, partitionedAt) is { } lost
+        return text is null && FindWriteThatMustSurvive(operations, partitionedAt) is { } lost
             ? $"it was {lost}, and nobody removed it"
             : null;
     }
@@ -79,12 +83,12 @@ internal static class PartitionSafetyChecker
     /// <summary>
     /// The text that a key had for certain when the network broke, and that nobody tried to change since.
     /// </summary>
-    private static KeyOperation? FindSurvivingWrite(IReadOnlyList<KeyOperation> operations, Instant partitionedAt)
+    private static KeyOperation? FindWriteThatMustSurvive(IReadOnlyList<KeyOperation> operations, Instant partitionedAt)
     {
         foreach (var write in operations)
         {
             if (
-                IsAcknowledged(write)
+                IsAcknowledgedWrite(write)
                 && write.Kind != OperationKind.Remove
                 && write.CompletedAt < partitionedAt
                 && !MayHaveBeenRemoved(operations, write)
@@ -115,13 +119,13 @@ internal static class PartitionSafetyChecker
         return false;
     }
 
-    private static bool IsAcknowledged(KeyOperation operation) =>
+    private static bool IsAcknowledgedWrite(KeyOperation operation) =>
         operation.IsWrite && operation.IsOutcomeKnown && operation.Outcome == OutcomeKind.Success;
 
     /// <summary>
     /// Who wrote a text. Once the network is broken one side may say that a key exists, and the other one save it.
     /// </summary>
-    private static KeyOperation? FindWriteOfText(
+    private static KeyOperation? FindWriteOfValue(
         IReadOnlyList<KeyOperation> operations,
         Instant partitionedAt,
         string text
@@ -131,7 +135,7 @@ internal static class PartitionSafetyChecker
         {
             if (
                 operation.IsWrite
-                && operation.Text == text
+                && operation.ValueToWrite == text
                 && (
                     operation.Outcome is OutcomeKind.Success or OutcomeKind.Unknown
                     || (operation.Outcome == OutcomeKind.AlreadyExists && operation.CompletedAt >= partitionedAt)

@@ -45,9 +45,9 @@ internal sealed class ReplicaPlacementChecker : IRingChecker
     {
         foreach (var replica in replicas)
         {
-            if (GlobalRingState.GetLiveVersion(replica, entry.Name) != entry.Version)
+            if (GlobalRingState.GetLiveEntryVersion(replica, entry.Name) != entry.Version)
             {
-                return $"is {GlobalRingState.GetLiveVersion(replica, entry.Name)} at {replica.Self} instead of {entry.Version}";
+                return $"is {GlobalRingState.GetLiveEntryVersion(replica, entry.Name)} at {replica.Self} instead of {entry.Version}";
             }
         }
 

@@ -12,17 +12,17 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
     private readonly SeededRandom _random = new(world.Random.NextUInt64());
     private readonly List<SimulatedChordNode> _memberNodes = [];
     private (string Key, KeyOperation Operation)? _pendingOperation;
-    private bool _isTimerSet;
-    private long _generatedTextCount;
+    private bool _isTimeoutCheckScheduled;
+    private long _generatedValueCount;
 
     /// <summary>Whether it begins nothing more.</summary>
     public bool IsStopped { get; set; }
 
     /// <summary>How many operations ended as wanted or with a clear no.</summary>
-    public long CompletedOperationCount { get; private set; }
+    public long KnownOutcomeCount { get; private set; }
 
     /// <summary>Begins.</summary>
-    public void Start() =>
+    public void ScheduleNextOperation() =>
         world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, MaxThinkTime), SubmitNextOperation);
 
     private void SubmitNextOperation()
@@ -32,15 +32,15 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
             return;
         }
 
-        if (PickMember() is not { } node)
+        if (PickRandomRingMember() is not { } node)
         {
-            Start();
+            ScheduleNextOperation();
             return;
         }
 
         var key = keys.PickKey(_random);
         var kind = PickOperationKind();
-        var text = kind is OperationKind.PutIfAbsent or OperationKind.Put ? $"{number}.{++_generatedTextCount}" : null;
+        var text = kind is OperationKind.PutIfAbsent or OperationKind.Put ? $"{number}.{++_generatedValueCount}" : null;
         var operation = new KeyOperation(kind, text, world.Now);
         history.Add(key, operation);
         _pendingOperation = (key, operation);
@@ -49,14 +49,14 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
             if (_pendingOperation?.Operation == operation)
             {
                 operation.Complete(world.Now, outcome.Kind, outcome.Text);
-                CompletedOperationCount += operation.IsOutcomeKnown ? 1 : 0;
-                EndOperation();
+                KnownOutcomeCount += operation.IsOutcomeKnown ? 1 : 0;
+                EndOperationAndScheduleNext();
             }
         });
 
-        if (!_isTimerSet)
+        if (!_isTimeoutCheckScheduled)
         {
-            CheckTimeout();
+            CheckOperationTimeout();
         }
     }
 
@@ -64,9 +64,9 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
     /// Gives up on an operation whose node has crashed. One timer serves all operations, which keeps the event queue
     /// small.
     /// </summary>
-    private void CheckTimeout()
+    private void CheckOperationTimeout()
     {
-        _isTimerSet = false;
+        _isTimeoutCheckScheduled = false;
         if (_pendingOperation is not { Operation: var operation })
         {
             return;
@@ -74,20 +74,20 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
 
         if (world.Now >= operation.StartedAt + OperationTimeout)
         {
-            EndOperation();
+            EndOperationAndScheduleNext();
             return;
         }
 
-        _isTimerSet = true;
-        world.Events.ScheduleAt(operation.StartedAt + OperationTimeout, CheckTimeout);
+        _isTimeoutCheckScheduled = true;
+        world.Events.ScheduleAt(operation.StartedAt + OperationTimeout, CheckOperationTimeout);
     }
 
-    private void EndOperation()
+    private void EndOperationAndScheduleNext()
     {
         var (key, operation) = _pendingOperation!.Value;
         _pendingOperation = null;
-        keys.RecordOutcome(key, operation);
-        Start();
+        keys.CountWriteIfOutcomeUnknown(key, operation);
+        ScheduleNextOperation();
     }
 
     private OperationKind PickOperationKind() =>
@@ -100,7 +100,7 @@ internal sealed class ChurnClient(ChordSimulationWorld world, OperationHistory h
             _ => OperationKind.Get,
         };
 
-    private SimulatedChordNode? PickMember()
+    private SimulatedChordNode? PickRandomRingMember()
     {
         _memberNodes.Clear();
         foreach (var host in world.Hosts)

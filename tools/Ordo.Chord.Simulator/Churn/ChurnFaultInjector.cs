@@ -42,12 +42,12 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     public Instant FirstPartitionAt { get; private set; } = Instant.DistantFuture;
 
     /// <summary>Whether the next fault may only come once the ring has settled.</summary>
-    public bool RequiresConvergence { get; private set; }
+    public bool MustConvergeBeforeNextFault { get; private set; }
 
     /// <summary>Brings the first nodes onto a ring.</summary>
     public void CreateInitialRing()
     {
-        var first = AddHost();
+        var first = AddUnjoinedHost();
         foreach (var node in first.Nodes)
         {
             if (node == first.Nodes[0])
@@ -60,23 +60,23 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             }
         }
 
-        for (var i = 1; i < profile.HostCount; i++)
+        for (var i = 1; i < profile.InitialHostCount; i++)
         {
-            var host = AddHost();
+            var host = AddUnjoinedHost();
             if (!profile.StartsWithOneHost)
             {
-                JoinHost(host, seedHosts: [first]);
+                JoinHostToRing(host, seedHosts: [first]);
             }
         }
     }
 
     /// <summary>Lets a host join. As soon as it is in the ring, some or all of the other hosts leave at once.</summary>
-    public void LeaveImmediatelyAfterJoin()
+    public void JoinHostThenMakeOthersLeave()
     {
-        var oldHosts = GetMemberHosts();
-        var newHost = AddHost();
-        JoinHost(newHost);
-        if (!world.RunUntil(() => GetMemberHosts().Contains(newHost), JoinTimeout, TimeSpan.FromMilliseconds(1)))
+        var oldHosts = GetActiveRingHosts();
+        var newHost = AddUnjoinedHost();
+        JoinHostToRing(newHost);
+        if (!world.RunUntil(() => GetActiveRingHosts().Contains(newHost), JoinTimeout, TimeSpan.FromMilliseconds(1)))
         {
             throw new InvariantViolationException(
                 "Convergence",
@@ -86,7 +86,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
 
         world.RunFor(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(_random.NextBool(0.5) ? 2 : 200)));
         var count = _random.NextBool(0.5) ? oldHosts.Count : 1 + _random.Next(oldHosts.Count);
-        LeaveHosts(PickAdjacentHosts(oldHosts, count), "leave right after a join");
+        MakeHostsLeave(PickAdjacentHosts(oldHosts, count), "leave right after a join");
     }
 
     /// <summary>One fault.</summary>
@@ -96,8 +96,8 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     /// </param>
     public void InjectNextFault(bool isConverged)
     {
-        RequiresConvergence = false;
-        var hosts = GetMemberHosts();
+        MustConvergeBeforeNextFault = false;
+        var hosts = GetActiveRingHosts();
         var kind = _random.Next(
             profile.Mode == ChurnMode.Reliable ? 6
             : profile.Mode == ChurnMode.Lossy ? 9
@@ -110,10 +110,10 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
                 JoinNewHost(hosts);
                 break;
             case 2:
-                LeaveAdjacentHosts(hosts, 1, "leave");
+                MakeAdjacentHostsLeave(hosts, 1, "leave");
                 break;
             case 3:
-                LeaveAdjacentHosts(hosts, 2 + _random.Next(2), "adjacent hosts leave");
+                MakeAdjacentHostsLeave(hosts, 2 + _random.Next(2), "adjacent hosts leave");
                 break;
             case 4 or 5:
                 CrashAdjacentHosts(hosts);
@@ -128,7 +128,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     }
 
     /// <summary>Ends everything that goes on: processes that stand still go on, the network is whole.</summary>
-    public void ClearFaults()
+    public void ResumeHostsAndHealPartition()
     {
         foreach (var host in _pausedHosts)
         {
@@ -144,43 +144,43 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     }
 
     /// <summary>Counts what the network did.</summary>
-    public void CountNetworkFaults()
+    public void RecordNetworkFaultCounts()
     {
-        RecordFault("message lost", world.Network.Profile.LossChance > 0 ? world.Network.LostCount : 0);
-        RecordFault("message delayed", world.Network.DelayedCount);
+        AddToFaultCount("message lost", world.Network.Profile.LossChance > 0 ? world.Network.LostCount : 0);
+        AddToFaultCount("message delayed", world.Network.LatencySpikeCount);
     }
 
     private void JoinNewHost(List<SimulatedChordHost> hosts)
     {
         if (hosts.Count >= profile.MaxHosts)
         {
-            LeaveAdjacentHosts(hosts, 1, "leave");
+            MakeAdjacentHostsLeave(hosts, 1, "leave");
             return;
         }
 
-        var host = AddHost();
-        JoinHost(host);
-        RecordFault("join");
+        var host = AddUnjoinedHost();
+        JoinHostToRing(host);
+        AddToFaultCount("join");
         if (profile.ChordOptions.ReplicationFactor > 1 && _random.NextBool(0.2))
         {
-            RecordFault("crash during join");
+            AddToFaultCount("crash during join");
             world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(60)), () =>
                 KillHost(host, _random.NextBool(0.5))
             );
-            RequiresConvergence = true;
+            MustConvergeBeforeNextFault = true;
         }
     }
 
-    private void LeaveAdjacentHosts(List<SimulatedChordHost> hosts, int count, string kind) =>
-        LeaveHosts(PickAdjacentHosts(hosts, Math.Min(count, hosts.Count - 1)), kind);
+    private void MakeAdjacentHostsLeave(List<SimulatedChordHost> hosts, int count, string kind) =>
+        MakeHostsLeave(PickAdjacentHosts(hosts, Math.Min(count, hosts.Count - 1)), kind);
 
-    private void LeaveHosts(List<SimulatedChordHost> hosts, string kind)
+    private void MakeHostsLeave(List<SimulatedChordHost> hosts, string kind)
     {
         // A crash meanwhile would be one more that is gone at the same time.
-        RequiresConvergence = true;
+        MustConvergeBeforeNextFault = true;
         foreach (var host in hosts)
         {
-            RecordFault(kind);
+            AddToFaultCount(kind);
             foreach (var node in host.Nodes)
             {
                 node.Leave();
@@ -229,13 +229,13 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             return;
         }
 
-        RequiresConvergence = true;
+        MustConvergeBeforeNextFault = true;
         var count = 1 + _random.Next(maxFailures);
         var resetsConnections = _random.NextBool(0.6);
         var restarts = _random.NextBool(0.3);
         foreach (var host in PickAdjacentHosts(hosts, count))
         {
-            RecordFault(
+            AddToFaultCount(
                 restarts ? "immediate restart"
                 : !resetsConnections ? "silent crash"
                 : count > 1 ? "adjacent hosts crash"
@@ -251,7 +251,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
                 }
 
                 world.Events.ScheduleAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(2)), () =>
-                    JoinHost(host)
+                    JoinHostToRing(host)
                 );
             }
         }
@@ -280,11 +280,11 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             return;
         }
 
-        RequiresConvergence = true;
+        MustConvergeBeforeNextFault = true;
         foreach (var host in PickAdjacentHosts(hosts, 1 + _random.Next(maxFailures)))
         {
             var isLong = _random.NextBool(0.4);
-            RecordFault(isLong ? "long pause" : "pause");
+            AddToFaultCount(isLong ? "long pause" : "pause");
             world.PauseHost(host);
             _pausedHosts.Add(host);
             world.Events.ScheduleAfter(
@@ -312,9 +312,9 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             return;
         }
 
-        RecordFault("partition");
+        AddToFaultCount("partition");
         _isPartitioned = true;
-        RequiresConvergence = true;
+        MustConvergeBeforeNextFault = true;
         FirstPartitionAt = Instant.Min(FirstPartitionAt, world.Now);
         foreach (var host in world.Hosts)
         {
@@ -329,7 +329,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         });
     }
 
-    private SimulatedChordHost AddHost()
+    private SimulatedChordHost AddUnjoinedHost()
     {
         var address = ChordSimulationWorld.GetHostAddress(world.Hosts.Count);
         SimulatedChordHost? host = null;
@@ -343,7 +343,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
 
     private RingId FindUnusedNodeId(string address, int number)
     {
-        var usedIds = world.GetNodes().ConvertAll(node => node.Self.Id);
+        var usedIds = world.GetLiveNodes().ConvertAll(node => node.Self.Id);
         while (true)
         {
             var nodeId = profile.ChordOptions.IdSpace.HashNodeAddress(address, number);
@@ -368,16 +368,16 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
             {
                 if (node.IsAlive && node.ChordNode.State == NodeState.Joining)
                 {
-                    JoinHost(host);
+                    JoinHostToRing(host);
                     break;
                 }
             }
         }
     }
 
-    private void JoinHost(SimulatedChordHost host) => JoinHost(host, GetMemberHosts());
+    private void JoinHostToRing(SimulatedChordHost host) => JoinHostToRing(host, GetActiveRingHosts());
 
-    private void JoinHost(SimulatedChordHost host, List<SimulatedChordHost> seedHosts)
+    private void JoinHostToRing(SimulatedChordHost host, List<SimulatedChordHost> seedHosts)
     {
         seedHosts.Remove(host);
         if (!host.IsRunning || seedHosts.Count == 0)
@@ -417,7 +417,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
     }
 
     /// <summary>Processes all of whose nodes are on the ring, and run.</summary>
-    private List<SimulatedChordHost> GetMemberHosts()
+    private List<SimulatedChordHost> GetActiveRingHosts()
     {
         var members = new List<SimulatedChordHost>();
         foreach (var host in world.Hosts)
@@ -437,6 +437,6 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         return members;
     }
 
-    private void RecordFault(string kind, long count = 1) =>
+    private void AddToFaultCount(string kind, long count = 1) =>
         _faultCounts[kind] = _faultCounts.GetValueOrDefault(kind) + count;
 }

@@ -7,7 +7,7 @@ namespace Ordo.Chord.Simulator;
 /// <param name="Mode">What may go wrong.</param>
 /// <param name="ChordOptions">How the ring is kept.</param>
 /// <param name="NetworkProfile">How messages travel.</param>
-/// <param name="HostCount">How many processes there are at first.</param>
+/// <param name="InitialHostCount">How many processes there are at first.</param>
 /// <param name="MaxHosts">How many there may be at once.</param>
 /// <param name="VirtualNodesPerHost">How many nodes each of them has.</param>
 /// <param name="ClientCount">How many clients ask at the same time.</param>
@@ -16,7 +16,7 @@ internal sealed record ChurnProfile(
     ChurnMode Mode,
     ChordOptions ChordOptions,
     NetworkProfile NetworkProfile,
-    int HostCount,
+    int InitialHostCount,
     int MaxHosts,
     int VirtualNodesPerHost,
     int ClientCount,
@@ -30,7 +30,7 @@ internal sealed record ChurnProfile(
 
     /// <summary>In a few words.</summary>
     public string Summary =>
-        $"{Mode}, {(StartsWithOneHost ? 1 : HostCount)} hosts of {VirtualNodesPerHost}, {ChordOptions.ReplicationFactor} replicas, {ChordOptions.SuccessorListLength} successors, {ChordOptions.IdSpace.Bits} bits, {ClientCount} clients";
+        $"{Mode}, {(StartsWithOneHost ? 1 : InitialHostCount)} hosts of {VirtualNodesPerHost}, {ChordOptions.ReplicationFactor} replicas, {ChordOptions.SuccessorListLength} successors, {ChordOptions.IdSpace.Bits} bits, {ClientCount} clients";
 
     /// <summary>Draws a profile.</summary>
     public static ChurnProfile CreateRandom(ulong seed, ChurnMode? mode = null)

@@ -9,8 +9,8 @@ namespace Ordo.Chord.Simulator;
 internal sealed class ChurnRun
 {
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(120);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly IRingChecker[] Checkers =
+    private static readonly TimeSpan ConvergencePollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly IRingChecker[] RingCheckers =
     [
         new SingleRingChecker(),
         new SuccessorListChecker(),
@@ -50,26 +50,26 @@ internal sealed class ChurnRun
     public IReadOnlyDictionary<string, long> FaultCounts => _faultInjector.FaultCounts;
 
     /// <summary>How many operations clients began.</summary>
-    public long OperationCount => _history.Count;
+    public long OperationCount => _history.OperationCount;
 
     /// <summary>How many of them have no certain end.</summary>
     public long UnknownOutcomeCount { get; private set; }
 
     /// <summary>How many keys have a history that is too hard to check.</summary>
-    public long UncheckedKeyCount { get; private set; }
+    public long InconclusiveKeyCount { get; private set; }
 
     /// <summary>How much time passed in the world.</summary>
     public TimeSpan SimulatedTime => _world.Now - default(Instant);
 
     /// <summary>How many events ran: equal for equal runs.</summary>
-    public long EventCount => _world.Events.ExecutedCount;
+    public long ExecutedEventCount => _world.Events.ExecutedEventCount;
 
     /// <summary>How many messages were sent.</summary>
     public long MessageCount => _world.Network.SentCount;
 
     /// <summary>Where and why it failed, in one line.</summary>
     public string FailureMessage =>
-        $"seed {Seed} ({Profile.Summary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: {Violation!.Message}";
+        $"seed {Seed} ({Profile.Summary}) at {SimulatedTime.TotalSeconds:F6} s, event {ExecutedEventCount}: {Violation!.Message}";
 
     /// <summary>Runs a seed.</summary>
     public static ChurnRun Run(ulong seed, ChurnMode? mode = null, TextWriter? trace = null) =>
@@ -104,24 +104,24 @@ internal sealed class ChurnRun
         _world.RunFor(TimeSpan.FromSeconds(2));
         foreach (var client in _clients)
         {
-            client.Start();
+            client.ScheduleNextOperation();
         }
 
         WaitForTopologyConvergence();
         for (var i = 0; i < Profile.FaultCount; i++)
         {
-            var isConverged = i == 0 || _faultInjector.RequiresConvergence || _random.NextBool(0.5);
-            if (isConverged && !_faultInjector.RequiresConvergence)
+            var isConverged = i == 0 || _faultInjector.MustConvergeBeforeNextFault || _random.NextBool(0.5);
+            if (isConverged && !_faultInjector.MustConvergeBeforeNextFault)
             {
                 WaitForTopologyConvergence();
             }
 
             _faultInjector.InjectNextFault(isConverged);
             _world.RunFor(_random.NextInRange(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(5)));
-            if (_faultInjector.RequiresConvergence)
+            if (_faultInjector.MustConvergeBeforeNextFault)
             {
                 _world.RunFor(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(20)));
-                _faultInjector.ClearFaults();
+                _faultInjector.ResumeHostsAndHealPartition();
                 WaitForTopologyConvergence();
             }
         }
@@ -130,23 +130,23 @@ internal sealed class ChurnRun
         if (_random.NextBool(0.5))
         {
             WaitForTopologyConvergence();
-            _faultInjector.LeaveImmediatelyAfterJoin();
+            _faultInjector.JoinHostThenMakeOthersLeave();
             _world.RunFor(TimeSpan.FromSeconds(3));
         }
 
-        _faultInjector.ClearFaults();
-        _faultInjector.CountNetworkFaults();
+        _faultInjector.ResumeHostsAndHealPartition();
+        _faultInjector.RecordNetworkFaultCounts();
         StopClients();
         _world.Network.Profile = _world.Network.Profile with { LossChance = 0, LatencySpikeChance = 0 };
-        WaitForConvergence(Checkers);
-        var finalTexts = ReadAllKeys();
+        WaitForConvergence(RingCheckers);
+        var finalTexts = ReadFinalValuesOfAllKeys();
         LookupChecker.Check(_world, _random, 10);
-        CheckHistory(finalTexts);
+        CheckOperationHistory(finalTexts);
     }
 
     /// <summary>Waits until the ring is whole and every owner has heard all others: the next fault may come.</summary>
     private void WaitForTopologyConvergence() =>
-        WaitForConvergence(Checkers.AsSpan(0, Profile.NetworkProfile.LossChance > 0 ? 0 : 2).ToArray());
+        WaitForConvergence(RingCheckers.AsSpan(0, Profile.NetworkProfile.LossChance > 0 ? 0 : 2).ToArray());
 
     private void WaitForConvergence(IRingChecker[] checkers)
     {
@@ -155,7 +155,7 @@ internal sealed class ChurnRun
         var isConverged = _world.RunUntil(
             () => (error = ValidateRing(checkers)) is null,
             ConvergenceTimeout,
-            PollInterval
+            ConvergencePollInterval
         );
         if (!isConverged)
         {
@@ -174,7 +174,7 @@ internal sealed class ChurnRun
     private string? ValidateRing(IRingChecker[] checkers)
     {
         var ring = new GlobalRingState(_world);
-        foreach (var node in _world.GetNodes())
+        foreach (var node in _world.GetLiveNodes())
         {
             if (!node.IsOnRing && node.ChordNode.State == NodeState.Joining)
             {
@@ -211,7 +211,7 @@ internal sealed class ChurnRun
     /// <summary>
     /// Reads every key through any node. Whatever a client does now in the settled ring has a clear answer.
     /// </summary>
-    private Dictionary<string, string?> ReadAllKeys()
+    private Dictionary<string, string?> ReadFinalValuesOfAllKeys()
     {
         var finalTexts = new Dictionary<string, string?>();
         var ring = new GlobalRingState(_world);
@@ -234,7 +234,7 @@ internal sealed class ChurnRun
                 });
         }
 
-        if (!_world.RunUntil(() => pendingCount == 0, TimeSpan.FromSeconds(20), PollInterval))
+        if (!_world.RunUntil(() => pendingCount == 0, TimeSpan.FromSeconds(20), ConvergencePollInterval))
         {
             throw new InvariantViolationException("AvailableAfterConvergence", $"{pendingCount} reads have no end");
         }
@@ -242,7 +242,7 @@ internal sealed class ChurnRun
         return finalTexts;
     }
 
-    private void CheckHistory(Dictionary<string, string?> finalTexts)
+    private void CheckOperationHistory(Dictionary<string, string?> finalTexts)
     {
         foreach (var operations in _history.OperationsByKey.Values)
         {
@@ -258,7 +258,7 @@ internal sealed class ChurnRun
         }
         else
         {
-            UncheckedKeyCount = KeyLinearizabilityChecker.Check(_history);
+            InconclusiveKeyCount = KeyLinearizabilityChecker.CheckAndCountInconclusiveKeys(_history);
         }
     }
 }

@@ -9,7 +9,7 @@ internal sealed class ChurnTotals
     private int _seedCount;
     private long _operationCount;
     private long _unknownOutcomeCount;
-    private long _uncheckedKeyCount;
+    private long _inconclusiveKeyCount;
     private long _messageCount;
     private TimeSpan _simulatedTime;
 
@@ -31,7 +31,7 @@ internal sealed class ChurnTotals
         FailedSeedCount += run.Violation is null ? 0 : 1;
         _operationCount += run.OperationCount;
         _unknownOutcomeCount += run.UnknownOutcomeCount;
-        _uncheckedKeyCount += run.UncheckedKeyCount;
+        _inconclusiveKeyCount += run.InconclusiveKeyCount;
         _messageCount += run.MessageCount;
         _simulatedTime += run.SimulatedTime;
         foreach (var (kind, count) in run.FaultCounts)
@@ -41,7 +41,7 @@ internal sealed class ChurnTotals
     }
 
     /// <summary>The kinds of faults that never happened.</summary>
-    public List<string> GetMissingFaultKinds()
+    public List<string> GetNeverInjectedFaultKinds()
     {
         var missing = new List<string>();
         foreach (var (kind, count) in _faultCounts)
@@ -60,7 +60,7 @@ internal sealed class ChurnTotals
     {
         yield return string.Create(
             CultureInfo.InvariantCulture,
-            $"{_seedCount} seeds, {FailedSeedCount} failed; {_simulatedTime.TotalHours:F2} h simulated, {_messageCount} messages, {_operationCount} operations, {_unknownOutcomeCount} of them without a certain end, {_uncheckedKeyCount} keys too hard to check"
+            $"{_seedCount} seeds, {FailedSeedCount} failed; {_simulatedTime.TotalHours:F2} h simulated, {_messageCount} messages, {_operationCount} operations, {_unknownOutcomeCount} of them without a certain end, {_inconclusiveKeyCount} keys too hard to check"
         );
         foreach (var (kind, count) in _faultCounts)
         {

@@ -11,7 +11,7 @@ internal sealed class KeyOperation(OperationKind kind, string? text, Instant sta
 {
     public OperationKind Kind => kind;
 
-    public string? Text => text;
+    public string? ValueToWrite => text;
 
     public Instant StartedAt => startedAt;
 
@@ -22,7 +22,7 @@ internal sealed class KeyOperation(OperationKind kind, string? text, Instant sta
     public OutcomeKind Outcome { get; private set; } = OutcomeKind.Unknown;
 
     /// <summary>The text it was told, for a read of the text.</summary>
-    public string? ReturnedText { get; private set; }
+    public string? ReturnedValue { get; private set; }
 
     /// <summary>Whether it may change the key.</summary>
     public bool IsWrite => kind is OperationKind.PutIfAbsent or OperationKind.Put or OperationKind.Remove;
@@ -32,9 +32,9 @@ internal sealed class KeyOperation(OperationKind kind, string? text, Instant sta
 
     /// <summary>The client is told.</summary>
     public void Complete(Instant completedAt, OutcomeKind outcome, string? returnedText) =>
-        (CompletedAt, Outcome, ReturnedText) = (completedAt, outcome, returnedText);
+        (CompletedAt, Outcome, ReturnedValue) = (completedAt, outcome, returnedText);
 
     /// <inheritdoc/>
     public override string ToString() =>
-        $"{kind} {text} [{startedAt} … {(CompletedAt == Instant.DistantFuture ? "" : CompletedAt)}] {(CompletedAt == Instant.DistantFuture ? "" : Outcome)} {ReturnedText}";
+        $"{kind} {text} [{startedAt} … {(CompletedAt == Instant.DistantFuture ? "" : CompletedAt)}] {(CompletedAt == Instant.DistantFuture ? "" : Outcome)} {ReturnedValue}";
 }

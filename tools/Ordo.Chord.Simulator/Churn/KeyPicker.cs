@@ -14,7 +14,7 @@ internal sealed class KeyPicker
     private const int MaxUnknownOutcomesPerKey = 6;
 
     private readonly int[] _keyGenerations = new int[HotKeyCount + ColdKeyCount];
-    private readonly Dictionary<string, (int Operations, int UnknownOutcomes)> _operationCountsByKey = [];
+    private readonly Dictionary<string, (int OperationCount, int UnknownOutcomeCount)> _operationCountsByKey = [];
 
     /// <summary>A key for the next operation.</summary>
     public string PickKey(SeededRandom random)
@@ -29,14 +29,14 @@ internal sealed class KeyPicker
         }
 
         _operationCountsByKey[key] = (
-            _operationCountsByKey.GetValueOrDefault(key).Operations + 1,
-            _operationCountsByKey.GetValueOrDefault(key).UnknownOutcomes
+            _operationCountsByKey.GetValueOrDefault(key).OperationCount + 1,
+            _operationCountsByKey.GetValueOrDefault(key).UnknownOutcomeCount
         );
         return key;
     }
 
     /// <summary>An operation on a key has ended, or nobody waits for it any more.</summary>
-    public void RecordOutcome(string key, KeyOperation operation)
+    public void CountWriteIfOutcomeUnknown(string key, KeyOperation operation)
     {
         if (!operation.IsOutcomeKnown && operation.IsWrite)
         {

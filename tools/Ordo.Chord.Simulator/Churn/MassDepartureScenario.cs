@@ -30,9 +30,16 @@ internal static class MassDepartureScenario
     public static bool Run(ulong seed, TextWriter? trace = null)
     {
         var profile = ChurnProfile.CreateRandom(seed, ChurnMode.Reliable);
-        var world = new ChordSimulationWorld(seed, profile.ChordOptions with { IdSpace = IdSpace.Sha1 }, trace: trace);
+        var world = new ChordSimulationWorld(
+            seed,
+            profile.ChordOptions with
+            {
+                IdSpace = IdSpace.FullWidthSha1,
+            },
+            trace: trace
+        );
         var keys = StableRingBuilder
-            .Build(world, profile.HostCount, profile.VirtualNodesPerHost)
+            .Build(world, profile.InitialHostCount, profile.VirtualNodesPerHost)
             .Select(StoreOneKey)
             .ToList();
 
@@ -40,11 +47,11 @@ internal static class MassDepartureScenario
         world.Network.Profile = new NetworkProfile { LossChance = faultRate, LatencySpikeChance = faultRate };
         if (world.Random.NextBool(0.5))
         {
-            JoinHost(world, profile.VirtualNodesPerHost);
+            AddHostAndWaitUntilJoined(world, profile.VirtualNodesPerHost);
         }
 
         var survivor = world.Random.NextBool(0.8) ? world.Hosts[^1] : null;
-        var leavingNodes = world.GetNodes().FindAll(node => node.Host != survivor);
+        var leavingNodes = world.GetLiveNodes().FindAll(node => node.Host != survivor);
         leavingNodes.ForEach(node => node.Leave());
         if (!world.RunUntil(() => StopHostsThatHaveLeft(world, survivor), ConvergenceTimeout, PollInterval))
         {
@@ -87,7 +94,7 @@ internal static class MassDepartureScenario
     }
 
     /// <summary>Adds a host and returns as soon as its nodes are in the ring, when few other nodes know them.</summary>
-    private static void JoinHost(ChordSimulationWorld world, int virtualNodes)
+    private static void AddHostAndWaitUntilJoined(ChordSimulationWorld world, int virtualNodes)
     {
         var address = ChordSimulationWorld.GetHostAddress(world.Hosts.Count);
         var nodes = Enumerable.Range(0, virtualNodes).Select(_ => world.AddNode(address)).ToList();

@@ -9,7 +9,7 @@ internal sealed class OperationHistory
     public IReadOnlyDictionary<string, List<KeyOperation>> OperationsByKey => _operationsByKey;
 
     /// <summary>How many operations there were.</summary>
-    public long Count { get; private set; }
+    public long OperationCount { get; private set; }
 
     /// <summary>Adds an operation that begins.</summary>
     public void Add(string key, KeyOperation operation)
@@ -20,6 +20,6 @@ internal sealed class OperationHistory
         }
 
         operations.Add(operation);
-        Count++;
+        OperationCount++;
     }
 }

@@ -12,7 +12,7 @@ internal static class SimulateCommand
     private const int DefaultSeedCount = 100;
 
     /// <summary>From so many seeds on each kind of fault must have happened.</summary>
-    private const int MinSeedsForCoverageCheck = 60;
+    private const int MinSeedsForFaultCoverageCheck = 60;
 
     /// <summary>
     /// Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.
@@ -90,7 +90,7 @@ internal static class SimulateCommand
     private static int ReplaySeed(ulong seed, ChurnMode? mode, TextWriter output)
     {
         var run = ChurnRun.Run(seed, mode, output);
-        ReportFailure(run, mode, output);
+        PrintFailureIfAny(run, mode, output);
         return run.Violation is null ? 0 : 1;
     }
 
@@ -104,7 +104,7 @@ internal static class SimulateCommand
             lock (totals)
             {
                 totals.Add(run);
-                ReportFailure(run, mode, output);
+                PrintFailureIfAny(run, mode, output);
             }
         });
         foreach (var line in totals.FormatReport())
@@ -112,7 +112,8 @@ internal static class SimulateCommand
             output.WriteLine(line);
         }
 
-        var missing = seedCount >= MinSeedsForCoverageCheck && mode is null ? totals.GetMissingFaultKinds() : [];
+        var missing =
+            seedCount >= MinSeedsForFaultCoverageCheck && mode is null ? totals.GetNeverInjectedFaultKinds() : [];
         foreach (var kind in missing)
         {
             output.WriteLine($"FAILED the fault '{kind}' never happened");
@@ -121,7 +122,7 @@ internal static class SimulateCommand
         return totals.FailedSeedCount > 0 || missing.Count > 0 ? 1 : 0;
     }
 
-    private static void ReportFailure(ChurnRun run, ChurnMode? mode, TextWriter output)
+    private static void PrintFailureIfAny(ChurnRun run, ChurnMode? mode, TextWriter output)
     {
         if (run.Violation is not null)
         {

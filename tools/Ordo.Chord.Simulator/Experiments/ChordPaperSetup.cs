@@ -28,7 +28,7 @@ internal static class ChordPaperSetup
     /// <summary>The options of a ring.</summary>
     /// <param name="successors">How many nodes behind it each node knows.</param>
     public static ChordOptions CreateOptions(int successors) =>
-        new(IdSpace.Sha1)
+        new(IdSpace.FullWidthSha1)
         {
             SuccessorListLength = successors,
             ReplicationFactor = 1,
@@ -54,6 +54,6 @@ internal static class ChordPaperSetup
         );
 
     /// <summary>A place like that of any key, by chance.</summary>
-    public static RingId PickRandomId(Ordo.Primitives.SeededRandom random) =>
+    public static RingId PickRandomRingId(Ordo.Primitives.SeededRandom random) =>
         new(new UInt128(random.NextUInt64(), random.NextUInt64()), (uint)random.NextUInt64());
 }

@@ -21,7 +21,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
 
     private static readonly TimeSpan PaperDuration = TimeSpan.FromHours(2);
     private static readonly TimeSpan LargeRingDuration = TimeSpan.FromMinutes(30);
-    private static readonly TimeSpan MinDuration = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan MinSimulatedDuration = TimeSpan.FromMinutes(10);
 
     /// <summary>The rates of figure 12, and two beyond.</summary>
     public static double[] DefaultChurnRates =>
@@ -37,7 +37,12 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             .Select(rate =>
                 Measure(
                     scale,
-                    new ChurnParameters(PaperNodeCount, rate, LookupsPerSecond, ScaleDuration(scale, PaperDuration))
+                    new ChurnParameters(
+                        PaperNodeCount,
+                        rate,
+                        LookupsPerSecond,
+                        ScaleDurationByNodeCount(scale, PaperDuration)
+                    )
                 )
             )
             .ToList();
@@ -47,7 +52,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 scale.NodeCount,
                 MaxPaperChurnRate * scale.NodeCount / PaperNodeCount,
                 LargeRingLookupsPerSecond,
-                ScaleDuration(scale, LargeRingDuration)
+                ScaleDurationByNodeCount(scale, LargeRingDuration)
             )
         );
         return new ReportSection(
@@ -56,7 +61,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 + $"{small[0].Parameters.Duration.TotalMinutes} minutes of simulated time after ten minutes of the same. Each node looks at its neighbours every 15 to 45 s, evenly spread, and at one finger as often. "
                 + "**Failed**: a lookup that ends without a node, or with one that was the first living member behind the place neither when the lookup began nor when it ended. A node is a member from the instant when it says so itself. "
                 + "**Delayed**: a lookup with one time-out or more. Lookups whose own node ended before them are not counted. "
-                + $"The last row is a ring of {NumberText.FormatGrouped(scale.NodeCount)} nodes with as many joins and crashes for each node as {PaperNodeCount} nodes have at R = {NumberText.FormatFixed(MaxPaperChurnRate)}, for {large.Parameters.Duration.TotalMinutes} minutes.",
+                + $"The last row is a ring of {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes with as many joins and crashes for each node as {PaperNodeCount} nodes have at R = {NumberText.FormatFixed(MaxPaperChurnRate)}, for {large.Parameters.Duration.TotalMinutes} minutes.",
             "Figure 12 (500 nodes, R = 0.01 to 0.10, one lookup each second, two hours, all fingers renewed every 30 s on average; right is the current successor of the key): the failure rate grows with R. A lookup there fails as soon as it meets a dead "
                 + "node, since nothing is asked twice, so its failures correspond to our *delayed* lookups and not to our failed ones. The paper's own estimate, with paths of 5 nodes and k dead ones, is 5·k/500, about 3 % at R = 0.10; what it "
                 + "measured is near that and slightly worse. Ours renew one finger in 30 s and not all, so that more dead nodes are met.",
@@ -69,26 +74,26 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 new AcceptanceCriterion(
                     $"Failed lookups with {PaperNodeCount} nodes at each rate of the paper up to 0.10/s",
                     "0",
-                    $"{small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.FailedCount)} of {NumberText.FormatGrouped(small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.Count))}",
+                    $"{small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.FailedCount)} of {NumberText.FormatWithThousandsSeparator(small.Where(IsPaperConfiguration).Sum(static measurement => measurement.Simulation.LookupStatistics.Count))}",
                     small
                         .Where(IsPaperConfiguration)
                         .All(static measurement => measurement.Simulation.LookupStatistics.FailedCount == 0)
                 ),
                 new AcceptanceCriterion(
-                    $"Failed lookups with {NumberText.FormatGrouped(scale.NodeCount)} nodes at the same churn of each node, {NumberText.FormatFixed(large.Parameters.ChurnRate)}/s",
+                    $"Failed lookups with {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes at the same churn of each node, {NumberText.FormatFixed(large.Parameters.ChurnRate)}/s",
                     "0",
-                    $"{large.Simulation.LookupStatistics.FailedCount} of {NumberText.FormatGrouped(large.Simulation.LookupStatistics.Count)}",
+                    $"{large.Simulation.LookupStatistics.FailedCount} of {NumberText.FormatWithThousandsSeparator(large.Simulation.LookupStatistics.Count)}",
                     large.Simulation.LookupStatistics.FailedCount == 0
                 ),
             ]
         );
     }
 
-    private static TimeSpan ScaleDuration(ExperimentSettings scale, TimeSpan fullDuration) =>
+    private static TimeSpan ScaleDurationByNodeCount(ExperimentSettings scale, TimeSpan fullDuration) =>
         fullDuration * Math.Min(1, (double)scale.NodeCount / ExperimentSettings.PaperNodeCount) is var duration
-        && duration > MinDuration
+        && duration > MinSimulatedDuration
             ? duration
-            : MinDuration;
+            : MinSimulatedDuration;
 
     private static bool IsPaperConfiguration(Measurement measurement) =>
         measurement.Parameters is { NodeCount: PaperNodeCount, ChurnRate: <= MaxPaperChurnRate };
@@ -123,12 +128,14 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 .. measurements.Select(static measurement =>
                     (IReadOnlyList<string>)
                         [
-                            NumberText.FormatGrouped(measurement.Parameters.NodeCount),
+                            NumberText.FormatWithThousandsSeparator(measurement.Parameters.NodeCount),
                             NumberText.FormatFixed(measurement.Parameters.ChurnRate),
-                            NumberText.FormatGrouped(measurement.Simulation.JoinCount),
-                            NumberText.FormatGrouped(measurement.Simulation.CrashCount),
-                            NumberText.FormatGrouped(measurement.Simulation.LookupStatistics.Count),
-                            NumberText.FormatGrouped(measurement.Simulation.LookupStatistics.FailedCount),
+                            NumberText.FormatWithThousandsSeparator(measurement.Simulation.JoinCount),
+                            NumberText.FormatWithThousandsSeparator(measurement.Simulation.CrashCount),
+                            NumberText.FormatWithThousandsSeparator(measurement.Simulation.LookupStatistics.Count),
+                            NumberText.FormatWithThousandsSeparator(
+                                measurement.Simulation.LookupStatistics.FailedCount
+                            ),
                             NumberText.FormatPercent(measurement.Simulation.LookupStatistics.FractionWithTimeouts),
                             IsPaperConfiguration(measurement)
                                 ? NumberText.FormatPercent(EstimatePaperFailureRate(measurement.Parameters))
@@ -164,9 +171,9 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 100
             ),
             [
-                new ChartLine(
+                new ChartSeries(
                     "failed",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
@@ -174,9 +181,9 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "delayed: met a dead node, and went round it",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
@@ -184,9 +191,9 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "paper: its estimate of its failures",
-                    ChartLineKind.Reference,
+                    ChartSeriesKind.Reference,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
@@ -212,28 +219,28 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 )
             ),
             [
-                new ChartLine(
+                new ChartSeries(
                     "path length (1st–99th percentile)",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.Simulation.LookupStatistics.PathLengths)
+                            ToChartPoint(measurement, measurement.Simulation.LookupStatistics.PathLengths)
                         ),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "time-outs (1st–99th percentile)",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.Simulation.LookupStatistics.TimeoutsPerLookup)
+                            ToChartPoint(measurement, measurement.Simulation.LookupStatistics.TimeoutsPerLookup)
                         ),
                     ]
                 ),
             ]
         );
 
-    private static ChartPoint ToPoint(Measurement measurement, Distribution distribution) =>
+    private static ChartPoint ToChartPoint(Measurement measurement, Distribution distribution) =>
         new(
             measurement.Parameters.ChurnRate,
             distribution.Mean,

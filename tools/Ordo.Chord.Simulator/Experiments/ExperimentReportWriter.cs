@@ -37,29 +37,29 @@ internal static class ExperimentReportWriter
     public static string FormatMarkdown(ExperimentSettings scale, IReadOnlyList<ReportSection> sections)
     {
         var page = new StringBuilder(Introduction.ReplaceLineEndings("\n"));
-        page.Append($"\nN = {Charts.NumberText.FormatGrouped(scale.NodeCount)}, seed {scale.Seed}.\n\n");
+        page.Append($"\nN = {Charts.NumberText.FormatWithThousandsSeparator(scale.NodeCount)}, seed {scale.Seed}.\n\n");
         var criteria = sections.SelectMany(static section => section.Criteria);
-        Append(
+        AppendTable(
             page,
             new ReportTable(
                 ["What", "Bar", "Ours", ""],
                 [
                     .. criteria.Select(static criterion =>
                         (IReadOnlyList<string>)
-                            [criterion.Description, criterion.Target, criterion.MeasuredValue, criterion.Verdict]
+                            [criterion.Description, criterion.Target, criterion.MeasuredValue, criterion.VerdictText]
                     ),
                 ]
             )
         );
         foreach (var section in sections)
         {
-            Append(page, section);
+            AppendSection(page, section);
         }
 
         return page.ToString();
     }
 
-    private static void Append(StringBuilder page, ReportSection section)
+    private static void AppendSection(StringBuilder page, ReportSection section)
     {
         page.Append($"\n## {section.Title}\n\n{section.Methodology}\n\n*In the paper:* {section.PaperResults}\n");
         foreach (var chartFile in section.Charts)
@@ -70,11 +70,11 @@ internal static class ExperimentReportWriter
         foreach (var table in section.Tables)
         {
             page.Append('\n');
-            Append(page, table);
+            AppendTable(page, table);
         }
     }
 
-    private static void Append(StringBuilder page, ReportTable table)
+    private static void AppendTable(StringBuilder page, ReportTable table)
     {
         page.Append(
             $"| {string.Join(" | ", table.Headers)} |\n|{string.Concat(table.Headers.Select(static _ => "---|"))}\n"

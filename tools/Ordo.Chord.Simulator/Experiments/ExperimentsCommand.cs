@@ -12,7 +12,7 @@ internal static class ExperimentsCommand
     private const string Usage = "simulate experiments [--nodes N, 64 or more] [--seed S] [--out FOLDER]";
 
     /// <summary>Where the project keeps the page.</summary>
-    private const string DefaultFolder = "systems/Ordo.Chord/docs";
+    private const string DefaultOutputFolder = "systems/Ordo.Chord/docs";
 
     /// <summary>All experiments, in the order of the page.</summary>
     public static IReadOnlyList<IExperiment> AllExperiments { get; } =
@@ -27,7 +27,7 @@ internal static class ExperimentsCommand
     /// <summary>Runs the command. 0: every bar holds; 1: one does not; 2: the command line cannot be read.</summary>
     public static int Run(string[] args)
     {
-        var (nodes, seed, folder) = (ExperimentSettings.PaperNodeCount, 1UL, DefaultFolder);
+        var (nodes, seed, folder) = (ExperimentSettings.PaperNodeCount, 1UL, DefaultOutputFolder);
         for (var i = 0; i < args.Length; i += 2)
         {
             var value = i + 1 < args.Length ? args[i + 1] : "";

@@ -12,7 +12,7 @@ internal sealed class KeyPlacement
     private readonly RingId[] _nodeIds;
     private readonly int[] _hostIndexesByNode;
     private readonly int[] _keyCountsByHost;
-    private readonly string _namePrefix;
+    private readonly string _hashInputPrefix;
     private int _totalKeyCount;
 
     /// <summary>A ring of many processes without keys.</summary>
@@ -21,15 +21,15 @@ internal sealed class KeyPlacement
     /// <param name="run">Another number gives other addresses and keys.</param>
     public KeyPlacement(int hosts, int virtualNodes, ulong run)
     {
-        _namePrefix = string.Create(CultureInfo.InvariantCulture, $"{run}/");
+        _hashInputPrefix = string.Create(CultureInfo.InvariantCulture, $"{run}/");
         _keyCountsByHost = new int[hosts];
         _nodeIds = new RingId[hosts * virtualNodes];
         _hostIndexesByNode = new int[_nodeIds.Length];
         for (var i = 0; i < _nodeIds.Length; i++)
         {
             _hostIndexesByNode[i] = i / virtualNodes;
-            _nodeIds[i] = IdSpace.Sha1.HashNodeAddress(
-                _namePrefix + ChordSimulationWorld.GetHostAddress(_hostIndexesByNode[i]),
+            _nodeIds[i] = IdSpace.FullWidthSha1.HashNodeAddress(
+                _hashInputPrefix + ChordSimulationWorld.GetHostAddress(_hostIndexesByNode[i]),
                 i % virtualNodes
             );
         }
@@ -38,20 +38,22 @@ internal sealed class KeyPlacement
     }
 
     /// <summary>Gives keys to the processes until there are so many.</summary>
-    public void AddKeysUpTo(int keyCount)
+    public void PlaceKeysUntilTotal(int keyCount)
     {
         for (; _totalKeyCount < keyCount; _totalKeyCount++)
         {
             var index = Array.BinarySearch(
                 _nodeIds,
-                IdSpace.Sha1.HashKey(string.Create(CultureInfo.InvariantCulture, $"{_namePrefix}key {_totalKeyCount}"))
+                IdSpace.FullWidthSha1.HashKey(
+                    string.Create(CultureInfo.InvariantCulture, $"{_hashInputPrefix}key {_totalKeyCount}")
+                )
             );
             _keyCountsByHost[_hostIndexesByNode[(index < 0 ? ~index : index) % _nodeIds.Length]]++;
         }
     }
 
     /// <summary>Adds the number of keys of each process.</summary>
-    public void AddKeyCountsTo(Distribution keysPerHost)
+    public void AddHostKeyCountsToDistribution(Distribution keysPerHost)
     {
         foreach (var keyCount in _keyCountsByHost)
         {

@@ -5,12 +5,12 @@ namespace Ordo.Chord.Simulator.Experiments;
 /// <summary>How evenly keys spread over nodes (SIGCOMM 2001, §6.2, figure 8).</summary>
 internal sealed class KeysPerNodeExperiment : IExperiment
 {
-    private const int LoadLevelCount = 10;
+    private const int KeyCountStepCount = 10;
     private const int KeysPerNodeIncrement = 10;
     private const int RepetitionCount = 20;
 
     /// <summary>The step whose distribution is shown: 5·10⁵ keys on 10⁴ nodes.</summary>
-    private const int HistogramLoadLevel = 5;
+    private const int HistogramKeyCountStep = 5;
 
     /// <inheritdoc/>
     public string Name => "keys per node";
@@ -19,10 +19,10 @@ internal sealed class KeysPerNodeExperiment : IExperiment
     public ReportSection Run(ExperimentSettings scale)
     {
         var loads = Measure(scale);
-        var histogram = loads[HistogramLoadLevel - 1].KeysPerNode;
+        var histogram = loads[HistogramKeyCountStep - 1].KeysPerNode;
         return new ReportSection(
             "Keys per node",
-            $"{NumberText.FormatGrouped(scale.NodeCount)} nodes with one place each, their addresses hashed with SHA-1 as the product does it, and ten to a hundred times as many keys; {RepetitionCount} rings with other addresses and keys. "
+            $"{NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes with one place each, their addresses hashed with SHA-1 as the product does it, and ten to a hundred times as many keys; {RepetitionCount} rings with other addresses and keys. "
                 + "No message is needed for that: it is a property of the placing alone.",
             "The same (figure 8a, 10⁴ nodes, 20 repeats): large variations that grow in step with the number of keys, some nodes without any. Figure 8b, with 5·10⁵ keys: at most 457 keys on a node, 9.1 times the mean, and a 99th percentile of 4.6 times the mean.",
             [
@@ -40,7 +40,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
                 ),
                 new ReportTable(
                     [
-                        $"{NumberText.FormatGrouped(loads[HistogramLoadLevel - 1].KeyCount)} keys",
+                        $"{NumberText.FormatWithThousandsSeparator(loads[HistogramKeyCountStep - 1].KeyCount)} keys",
                         "ours",
                         "paper (figure 8b)",
                     ],
@@ -56,7 +56,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             ],
             [
                 new ChartFile("keys-per-node.svg", CreateKeysPerNodeChart(loads)),
-                new ChartFile("keys-per-node-distribution.svg", CreateHistogramChart(loads[HistogramLoadLevel - 1])),
+                new ChartFile("keys-per-node-distribution.svg", CreateHistogramChart(loads[HistogramKeyCountStep - 1])),
             ],
             []
         );
@@ -68,8 +68,8 @@ internal sealed class KeysPerNodeExperiment : IExperiment
 
     private static KeyDistributionResult[] Measure(ExperimentSettings scale)
     {
-        var loads = new KeyDistributionResult[LoadLevelCount];
-        for (var level = 0; level < LoadLevelCount; level++)
+        var loads = new KeyDistributionResult[KeyCountStepCount];
+        for (var level = 0; level < KeyCountStepCount; level++)
         {
             loads[level] = new KeyDistributionResult(
                 (level + 1) * KeysPerNodeIncrement * scale.NodeCount,
@@ -83,8 +83,8 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             var placement = new KeyPlacement(scale.NodeCount, 1, (scale.Seed * RepetitionCount) + (ulong)repeat);
             foreach (var load in loads)
             {
-                placement.AddKeysUpTo(load.KeyCount);
-                placement.AddKeyCountsTo(load.KeysPerNode);
+                placement.PlaceKeysUntilTotal(load.KeyCount);
+                placement.AddHostKeyCountsToDistribution(load.KeysPerNode);
             }
         }
 
@@ -93,12 +93,12 @@ internal sealed class KeysPerNodeExperiment : IExperiment
 
     private static IReadOnlyList<string> ToRow(KeyDistributionResult load) =>
         [
-            NumberText.FormatGrouped(load.KeyCount),
+            NumberText.FormatWithThousandsSeparator(load.KeyCount),
             NumberText.FormatFixed(load.KeysPerNode.Mean, 0),
-            NumberText.FormatGrouped(load.KeysPerNode.Percentile(0.01)),
-            NumberText.FormatGrouped(load.KeysPerNode.Percentile(0.99)),
+            NumberText.FormatWithThousandsSeparator(load.KeysPerNode.Percentile(0.01)),
+            NumberText.FormatWithThousandsSeparator(load.KeysPerNode.Percentile(0.99)),
             FormatMultipleOfMean(load.KeysPerNode.Percentile(0.99), load.KeysPerNode.Mean),
-            NumberText.FormatGrouped(load.KeysPerNode.Max),
+            NumberText.FormatWithThousandsSeparator(load.KeysPerNode.Max),
             FormatMultipleOfMean(load.KeysPerNode.Max, load.KeysPerNode.Mean),
         ];
 
@@ -109,9 +109,9 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             ChartAxis.FromZero("keys in the ring, thousands", loads[^1].KeyCount / 1000.0),
             ChartAxis.FromZero("keys on a node", loads[^1].KeysPerNode.Percentile(0.99)),
             [
-                new ChartLine(
+                new ChartSeries(
                     "mean (1st–99th percentile)",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.KeyCount / 1000.0,
@@ -121,9 +121,9 @@ internal sealed class KeysPerNodeExperiment : IExperiment
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "paper (8b): 99th percentile = 4.6 × mean",
-                    ChartLineKind.Reference,
+                    ChartSeriesKind.Reference,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.KeyCount / 1000.0,
@@ -146,15 +146,15 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             ))
             .ToArray();
         return new Chart(
-            $"{NumberText.FormatGrouped(load.KeyCount)} keys: how many nodes have how many",
+            $"{NumberText.FormatWithThousandsSeparator(load.KeyCount)} keys: how many nodes have how many",
             "Which part of the nodes has how many keys. It falls like an exponential distribution, as the distances between places by chance do.",
             ChartAxis.FromZero("keys on a node", bins[^1].X),
             ChartAxis.FromZero("part of the nodes, for each number", bins.Max(static bin => bin.Y), " %", 100),
             [
-                new ChartLine("measured", ChartLineKind.Measured, bins),
-                new ChartLine(
+                new ChartSeries("measured", ChartSeriesKind.Measured, bins),
+                new ChartSeries(
                     "exponential distribution of the same mean",
-                    ChartLineKind.Reference,
+                    ChartSeriesKind.Reference,
                     [
                         .. bins.Select(bin => new ChartPoint(
                             bin.X,

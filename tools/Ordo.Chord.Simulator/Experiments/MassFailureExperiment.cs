@@ -10,7 +10,7 @@ namespace Ordo.Chord.Simulator.Experiments;
 /// </summary>
 internal sealed class MassFailureExperiment : IExperiment
 {
-    private const int PaperLookupCount = 20_000;
+    private const int FullScaleLookupCount = 20_000;
     private const int MinLookupCount = 2000;
 
     /// <summary>
@@ -28,11 +28,11 @@ internal sealed class MassFailureExperiment : IExperiment
     private static readonly TimeSpan DelayBeforeFailure = TimeSpan.FromSeconds(1);
 
     /// <summary>Before the first node of all looks at its neighbours.</summary>
-    private static readonly TimeSpan LookupWindow = (StabilizeInterval / 2) - (DelayBeforeFailure * 2);
+    private static readonly TimeSpan LookupBatchDuration = (StabilizeInterval / 2) - (DelayBeforeFailure * 2);
 
     private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromHours(2);
 
-    private static readonly double[] FailureFractions = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
+    private static readonly double[] KilledNodeFractions = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
 
     /// <inheritdoc/>
     public string Name => "mass failure";
@@ -40,9 +40,9 @@ internal sealed class MassFailureExperiment : IExperiment
     /// <inheritdoc/>
     public ReportSection Run(ExperimentSettings scale)
     {
-        var lookups = Math.Max(MinLookupCount, scale.ScaleByNodeCount(PaperLookupCount));
+        var lookups = Math.Max(MinLookupCount, scale.ScaleByNodeCount(FullScaleLookupCount));
         var measurements = new List<Measurement>();
-        foreach (var fraction in FailureFractions)
+        foreach (var fraction in KilledNodeFractions)
         {
             scale.ProgressWriter.WriteLine($"  {NumberText.FormatPercent(fraction, 0)} of {scale.NodeCount} nodes die");
             measurements.Add(new FailureTrial(scale.Seed, scale.NodeCount).KillAndMeasure(fraction, lookups));
@@ -50,7 +50,7 @@ internal sealed class MassFailureExperiment : IExperiment
 
         return new ReportSection(
             "A part of the nodes dies at once",
-            $"A ring of {NumberText.FormatGrouped(scale.NodeCount)} nodes at rest, each with {ChordPaperSetup.GetSuccessorListLength(scale.NodeCount)} successors (2·log₂N). A part p of them, chosen at random, ends without a word. Then {NumberText.FormatGrouped(lookups)} "
+            $"A ring of {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} nodes at rest, each with {ChordPaperSetup.GetSuccessorListLength(scale.NodeCount)} successors (2·log₂N). A part p of them, chosen at random, ends without a word. Then {NumberText.FormatWithThousandsSeparator(lookups)} "
                 + "lookups of random places begin, from living nodes chosen at random. **Before**: all at the same instant, and all end before the first node looks at its neighbours (here every 1 to 3 minutes), so that the dead stand in every table; a lookup "
                 + "is right when it ends with the first living node behind the place, and it fails with any other node or with none. **After**: when every living node knows the living ones before and behind it. "
                 + $"**Lost**: the part of the places whose owner has died, so that a key there is gone when it has one copy; with {ReplicationFactor} copies it is gone when its owner and the {ReplicationFactor - 1} nodes behind are dead.",
@@ -63,11 +63,11 @@ internal sealed class MassFailureExperiment : IExperiment
             ],
             [
                 .. measurements
-                    .Where(static measurement => measurement.FailureFraction == FailureFractions[^1])
+                    .Where(static measurement => measurement.KilledNodeFraction == KilledNodeFractions[^1])
                     .Select(measurement => new AcceptanceCriterion(
-                        $"Failed lookups at N = {NumberText.FormatGrouped(scale.NodeCount)} after half of the nodes died at once, before and after stabilising",
+                        $"Failed lookups at N = {NumberText.FormatWithThousandsSeparator(scale.NodeCount)} after half of the nodes died at once, before and after stabilising",
                         "0",
-                        $"{measurement.LookupsBeforeStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.LookupsBeforeStabilization.Count)}, {measurement.LookupsAfterStabilization.FailedCount} of {NumberText.FormatGrouped(measurement.LookupsAfterStabilization.Count)}",
+                        $"{measurement.LookupsBeforeStabilization.FailedCount} of {NumberText.FormatWithThousandsSeparator(measurement.LookupsBeforeStabilization.Count)}, {measurement.LookupsAfterStabilization.FailedCount} of {NumberText.FormatWithThousandsSeparator(measurement.LookupsAfterStabilization.Count)}",
                         measurement.LookupsBeforeStabilization.FailedCount == 0
                             && measurement.LookupsAfterStabilization.FailedCount == 0
                     )),
@@ -94,18 +94,18 @@ internal sealed class MassFailureExperiment : IExperiment
                 .. measurements.Select(static measurement =>
                     (IReadOnlyList<string>)
                         [
-                            NumberText.FormatCompact(measurement.FailureFraction),
-                            NumberText.FormatGrouped(measurement.LookupsBeforeStabilization.FailedCount),
+                            NumberText.FormatWithoutTrailingZeros(measurement.KilledNodeFraction),
+                            NumberText.FormatWithThousandsSeparator(measurement.LookupsBeforeStabilization.FailedCount),
                             FormatDistribution(measurement.LookupsBeforeStabilization.PathLengths),
                             FormatDistribution(measurement.LookupsBeforeStabilization.TimeoutsPerLookup),
-                            measurement.FailureFraction == 0
+                            measurement.KilledNodeFraction == 0
                                 ? "–"
                                 : $"{NumberText.FormatFixed(measurement.StabilizationTime.TotalMinutes, 0)} min",
-                            NumberText.FormatGrouped(measurement.LookupsAfterStabilization.FailedCount),
+                            NumberText.FormatWithThousandsSeparator(measurement.LookupsAfterStabilization.FailedCount),
                             FormatDistribution(measurement.LookupsAfterStabilization.PathLengths),
-                            NumberText.FormatPercent(measurement.KeyLossWithoutReplication),
-                            "≈ " + NumberText.FormatPercent(measurement.FailureFraction, 0),
-                            NumberText.FormatPercent(measurement.KeyLossWithReplication),
+                            NumberText.FormatPercent(measurement.UnreplicatedKeyLossFraction),
+                            "≈ " + NumberText.FormatPercent(measurement.KilledNodeFraction, 0),
+                            NumberText.FormatPercent(measurement.ReplicatedKeyLossFraction),
                             measurement.LookupsBeforeStabilization.FailedCount
                                 + measurement.LookupsAfterStabilization.FailedCount
                             == 0
@@ -123,7 +123,7 @@ internal sealed class MassFailureExperiment : IExperiment
         new(
             "Lookups before anybody has noticed the dead",
             "Path length and time-outs of a lookup, mean with 1st and 99th percentile, over the part of the nodes that has died. Paths grow a little, time-outs faster; no lookup fails.",
-            ChartAxis.FromZero("part of the nodes that died, p", FailureFractions[^1]),
+            ChartAxis.FromZero("part of the nodes that died, p", KilledNodeFractions[^1]),
             ChartAxis.FromZero(
                 "nodes, of each lookup",
                 measurements.Max(static measurement =>
@@ -134,21 +134,21 @@ internal sealed class MassFailureExperiment : IExperiment
                 )
             ),
             [
-                new ChartLine(
+                new ChartSeries(
                     "path length (1st–99th percentile)",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.LookupsBeforeStabilization.PathLengths)
+                            ToChartPoint(measurement, measurement.LookupsBeforeStabilization.PathLengths)
                         ),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "time-outs (1st–99th percentile)",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.LookupsBeforeStabilization.TimeoutsPerLookup)
+                            ToChartPoint(measurement, measurement.LookupsBeforeStabilization.TimeoutsPerLookup)
                         ),
                     ]
                 ),
@@ -159,15 +159,15 @@ internal sealed class MassFailureExperiment : IExperiment
         new(
             "What a mass failure costs",
             "Failed lookups and lost keys over the part of the nodes that has died: lookups do not fail; keys with one copy are lost in proportion, as in the paper; with three copies only by the third power.",
-            ChartAxis.FromZero("part of the nodes that died, p", FailureFractions[^1]),
-            ChartAxis.FromZero("part of lookups, or of keys", FailureFractions[^1], " %", 100),
+            ChartAxis.FromZero("part of the nodes that died, p", KilledNodeFractions[^1]),
+            ChartAxis.FromZero("part of lookups, or of keys", KilledNodeFractions[^1], " %", 100),
             [
-                new ChartLine(
+                new ChartSeries(
                     "failed lookups, before and after stabilising",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
-                            measurement.FailureFraction,
+                            measurement.KilledNodeFraction,
                             Math.Max(
                                 measurement.LookupsBeforeStabilization.FailedFraction,
                                 measurement.LookupsAfterStabilization.FailedFraction
@@ -175,54 +175,54 @@ internal sealed class MassFailureExperiment : IExperiment
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "keys lost with one copy",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
-                            measurement.FailureFraction,
-                            measurement.KeyLossWithoutReplication
+                            measurement.KilledNodeFraction,
+                            measurement.UnreplicatedKeyLossFraction
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     $"keys lost with {ReplicationFactor} copies",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
-                            measurement.FailureFraction,
-                            measurement.KeyLossWithReplication
+                            measurement.KilledNodeFraction,
+                            measurement.ReplicatedKeyLossFraction
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "paper (figure 11): p",
-                    ChartLineKind.Reference,
+                    ChartSeriesKind.Reference,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
-                            measurement.FailureFraction,
-                            measurement.FailureFraction
+                            measurement.KilledNodeFraction,
+                            measurement.KilledNodeFraction
                         )),
                     ]
                 ),
             ]
         );
 
-    private static ChartPoint ToPoint(Measurement measurement, Distribution distribution) =>
+    private static ChartPoint ToChartPoint(Measurement measurement, Distribution distribution) =>
         new(
-            measurement.FailureFraction,
+            measurement.KilledNodeFraction,
             distribution.Mean,
             distribution.Percentile(0.01),
             distribution.Percentile(0.99)
         );
 
     private sealed record Measurement(
-        double FailureFraction,
+        double KilledNodeFraction,
         LookupStatistics LookupsBeforeStabilization,
         LookupStatistics LookupsAfterStabilization,
         TimeSpan StabilizationTime,
-        double KeyLossWithoutReplication,
-        double KeyLossWithReplication
+        double UnreplicatedKeyLossFraction,
+        double ReplicatedKeyLossFraction
     );
 
     /// <summary>One ring and its misfortune.</summary>
@@ -259,7 +259,7 @@ internal sealed class MassFailureExperiment : IExperiment
             var keyIds = new RingId[lookups];
             for (var i = 0; i < lookups; i++)
             {
-                keyIds[i] = ChordPaperSetup.PickRandomId(_random);
+                keyIds[i] = ChordPaperSetup.PickRandomRingId(_random);
             }
 
             var before = RunLookups(keyIds);
@@ -299,12 +299,12 @@ internal sealed class MassFailureExperiment : IExperiment
                     .FindSuccessor(keyId, result => statistics.Add(result, result.Owner == owner));
             }
 
-            _world.RunFor(LookupWindow);
+            _world.RunFor(LookupBatchDuration);
             return statistics.Count == keyIds.Length
                 ? statistics
                 : throw new Ordo.Simulation.InvariantViolationException(
                     "MassFailure",
-                    $"{keyIds.Length - statistics.Count} lookups did not end within {LookupWindow}"
+                    $"{keyIds.Length - statistics.Count} lookups did not end within {LookupBatchDuration}"
                 );
         }
 

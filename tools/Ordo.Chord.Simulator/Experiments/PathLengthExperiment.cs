@@ -15,7 +15,7 @@ internal sealed class PathLengthExperiment : IExperiment
     /// <summary>The mean path may be so much longer than ½·log₂N.</summary>
     private const double MeanPathTolerance = 0.5;
 
-    private const int PaperLookupCount = 20_000;
+    private const int FullScaleLookupCount = 20_000;
 
     /// <inheritdoc/>
     public string Name => "path length";
@@ -27,7 +27,7 @@ internal sealed class PathLengthExperiment : IExperiment
         foreach (var nodes in GetRingSizes(scale.NodeCount))
         {
             scale.ProgressWriter.WriteLine($"  {nodes} nodes");
-            var lookups = Math.Max(2000, scale.ScaleByNodeCount(PaperLookupCount));
+            var lookups = Math.Max(2000, scale.ScaleByNodeCount(FullScaleLookupCount));
             measurements.Add(
                 new Measurement(
                     nodes,
@@ -40,7 +40,7 @@ internal sealed class PathLengthExperiment : IExperiment
         var large = measurements.Find(measurement => measurement.NodeCount == scale.NodeCount)!;
         return new ReportSection(
             "Path length",
-            $"Rings at rest of 2³ nodes and more. In each {NumberText.FormatGrouped(large.LookupsWithSuccessorList.Count)} keys at random places are looked up from nodes chosen at random, once with lists of 2·log₂N successors as "
+            $"Rings at rest of 2³ nodes and more. In each {NumberText.FormatWithThousandsSeparator(large.LookupsWithSuccessorList.Count)} keys at random places are looked up from nodes chosen at random, once with lists of 2·log₂N successors as "
                 + "all other experiments have them, and once with fingers and one successor only. The **path** is the number of nodes that answered a question of the lookup, the owner itself, which is "
                 + "always asked as well, among them and the asking node not. A long list shortens the last part of the way.",
             "The paper defines the path length as the number of nodes traversed, and finds that it is about ½·log₂N in the mean (figure 10a, 2³ to 2¹⁴ nodes); lists of successors are not part of it.",
@@ -73,7 +73,7 @@ internal sealed class PathLengthExperiment : IExperiment
         var statistics = new LookupStatistics();
         for (var i = 0; i < lookups; i++)
         {
-            var keyId = ChordPaperSetup.PickRandomId(random);
+            var keyId = ChordPaperSetup.PickRandomRingId(random);
             var owner = StableRingBuilder.FindOwner(refs, keyId);
             ring[random.Next(nodes)].FindSuccessor(keyId, result => statistics.Add(result, result.Owner == owner));
         }
@@ -102,13 +102,15 @@ internal sealed class PathLengthExperiment : IExperiment
                 .. measurements.Select(static measurement =>
                     (IReadOnlyList<string>)
                         [
-                            NumberText.FormatGrouped(measurement.NodeCount),
+                            NumberText.FormatWithThousandsSeparator(measurement.NodeCount),
                             FormatDistribution(measurement.LookupsWithSuccessorList.PathLengths),
-                            NumberText.FormatGrouped(ChordPaperSetup.GetSuccessorListLength(measurement.NodeCount)),
+                            NumberText.FormatWithThousandsSeparator(
+                                ChordPaperSetup.GetSuccessorListLength(measurement.NodeCount)
+                            ),
                             FormatDistribution(measurement.LookupsWithSingleSuccessor.PathLengths),
                             NumberText.FormatFixed(measurement.ExpectedPathLength),
                             NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance),
-                            ToCriterion(measurement).Verdict,
+                            ToCriterion(measurement).VerdictText,
                         ]
                 ),
             ]
@@ -119,7 +121,7 @@ internal sealed class PathLengthExperiment : IExperiment
 
     private static AcceptanceCriterion ToCriterion(Measurement measurement) =>
         new(
-            $"Mean path at N = {NumberText.FormatGrouped(measurement.NodeCount)} with the successor lists used",
+            $"Mean path at N = {NumberText.FormatWithThousandsSeparator(measurement.NodeCount)} with the successor lists used",
             $"≤ ½·log₂N + ½ = {NumberText.FormatFixed(measurement.ExpectedPathLength + MeanPathTolerance)}",
             NumberText.FormatFixed(measurement.LookupsWithSuccessorList.PathLengths.Mean),
             measurement.LookupsWithSuccessorList.PathLengths.Mean <= measurement.ExpectedPathLength + MeanPathTolerance
@@ -137,7 +139,7 @@ internal sealed class PathLengthExperiment : IExperiment
             .Where(static measurement => BitOperations.IsPow2(measurement.NodeCount))
             .Select(static measurement => new AxisTick(
                 Math.Log2(measurement.NodeCount),
-                NumberText.FormatGrouped(measurement.NodeCount)
+                NumberText.FormatWithThousandsSeparator(measurement.NodeCount)
             ))
             .ToArray();
         return new Chart(
@@ -146,27 +148,27 @@ internal sealed class PathLengthExperiment : IExperiment
             new ChartAxis("nodes on the ring, N", MinRingSizeLog2 - 0.4, ticks[^1].Value + 0.4, ticks),
             ChartAxis.FromZero("nodes asked", maxValue),
             [
-                new ChartLine(
+                new ChartSeries(
                     "2·log₂N successors (1st–99th percentile)",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.LookupsWithSuccessorList)
+                            ToChartPoint(measurement, measurement.LookupsWithSuccessorList)
                         ),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "fingers and one successor",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. measurements.Select(static measurement =>
-                            ToPoint(measurement, measurement.LookupsWithSingleSuccessor)
+                            ToChartPoint(measurement, measurement.LookupsWithSingleSuccessor)
                         ),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "paper: ½·log₂N",
-                    ChartLineKind.Reference,
+                    ChartSeriesKind.Reference,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             Math.Log2(measurement.NodeCount),
@@ -180,7 +182,7 @@ internal sealed class PathLengthExperiment : IExperiment
 
     private static Chart CreateHistogramChart(Measurement measurement) =>
         new(
-            $"Path lengths in a ring of {NumberText.FormatGrouped(measurement.NodeCount)} nodes",
+            $"Path lengths in a ring of {NumberText.FormatWithThousandsSeparator(measurement.NodeCount)} nodes",
             "Which part of the lookups has which path length: one hump around the mean, as in figure 10b of the paper.",
             ChartAxis.FromZero(
                 "nodes asked",
@@ -192,27 +194,27 @@ internal sealed class PathLengthExperiment : IExperiment
             ChartAxis.FromZero(
                 "part of the lookups",
                 Math.Max(
-                    GetMaxFrequency(measurement.LookupsWithSuccessorList.PathLengths),
-                    GetMaxFrequency(measurement.LookupsWithSingleSuccessor.PathLengths)
+                    GetMaxRelativeFrequency(measurement.LookupsWithSuccessorList.PathLengths),
+                    GetMaxRelativeFrequency(measurement.LookupsWithSingleSuccessor.PathLengths)
                 ),
                 " %",
                 100
             ),
             [
-                new ChartLine(
+                new ChartSeries(
                     "2·log₂N successors",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     ToHistogramPoints(measurement.LookupsWithSuccessorList.PathLengths)
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "fingers and one successor",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     ToHistogramPoints(measurement.LookupsWithSingleSuccessor.PathLengths)
                 ),
             ]
         );
 
-    private static ChartPoint ToPoint(Measurement measurement, LookupStatistics statistics) =>
+    private static ChartPoint ToChartPoint(Measurement measurement, LookupStatistics statistics) =>
         new(
             Math.Log2(measurement.NodeCount),
             statistics.PathLengths.Mean,
@@ -223,7 +225,8 @@ internal sealed class PathLengthExperiment : IExperiment
     private static ChartPoint[] ToHistogramPoints(Distribution paths) =>
         [.. paths.CountsByValue.Select(pair => new ChartPoint(pair.Key, (double)pair.Value / paths.Count))];
 
-    private static double GetMaxFrequency(Distribution paths) => (double)paths.CountsByValue.Values.Max() / paths.Count;
+    private static double GetMaxRelativeFrequency(Distribution paths) =>
+        (double)paths.CountsByValue.Values.Max() / paths.Count;
 
     /// <summary>What was measured in rings of one size.</summary>
     private sealed record Measurement(

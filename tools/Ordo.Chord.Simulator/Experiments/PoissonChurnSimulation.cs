@@ -22,12 +22,12 @@ internal sealed class PoissonChurnSimulation
     private static readonly TimeSpan WarmUpDuration = TimeSpan.FromMinutes(10);
 
     /// <summary>Enough for the last lookups to end.</summary>
-    private static readonly TimeSpan DrainDuration = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LookupDrainDuration = TimeSpan.FromSeconds(30);
 
     private readonly ChurnParameters _parameters;
     private readonly ChordSimulationWorld _world;
     private readonly SeededRandom _random;
-    private readonly List<SimulatedChordNode> _members;
+    private readonly List<SimulatedChordNode> _sortedRingMembers;
     private readonly List<SimulatedChordNode> _joiningNodes = [];
     private readonly Instant _measureFrom;
     private readonly Instant _measureUntil;
@@ -39,7 +39,7 @@ internal sealed class PoissonChurnSimulation
             seed,
             ChordPaperSetup.CreateOptions(ChordPaperSetup.GetSuccessorListLength(parameters.NodeCount))
         );
-        _members = [.. StableRingBuilder.Build(_world, parameters.NodeCount)];
+        _sortedRingMembers = [.. StableRingBuilder.Build(_world, parameters.NodeCount)];
         _random = new SeededRandom(_world.Random.NextUInt64());
         _measureFrom = _world.Now + WarmUpDuration;
         _measureUntil = _measureFrom + parameters.Duration;
@@ -61,7 +61,7 @@ internal sealed class PoissonChurnSimulation
     public int CrashCount { get; private set; }
 
     /// <summary>How many members there are.</summary>
-    public int MemberCount => _members.Count;
+    public int RingMemberCount => _sortedRingMembers.Count;
 
     /// <summary>How many messages were sent.</summary>
     public long MessageCount => _world.Network.SentCount;
@@ -73,7 +73,7 @@ internal sealed class PoissonChurnSimulation
         run.SchedulePoissonProcess(parameters.ChurnRate, run.JoinNewNode);
         run.SchedulePoissonProcess(parameters.ChurnRate, run.CrashRandomMember);
         run.SchedulePoissonProcess(parameters.LookupsPerSecond, run.StartLookup);
-        run._world.RunFor(WarmUpDuration + parameters.Duration + DrainDuration);
+        run._world.RunFor(WarmUpDuration + parameters.Duration + LookupDrainDuration);
         return run;
     }
 
@@ -96,17 +96,17 @@ internal sealed class PoissonChurnSimulation
         MoveJoinedNodesToMembers();
         var node = _world.AddNode();
         _joiningNodes.Add(node);
-        node.Join(PickMember().Self);
+        node.Join(PickRandomRingMember().Self);
     }
 
     private void CrashRandomMember()
     {
         MoveJoinedNodesToMembers();
-        if (_members.Count > 1)
+        if (_sortedRingMembers.Count > 1)
         {
-            var index = _random.Next(_members.Count);
-            _world.KillHost(_members[index].Host, resetsConnections: false);
-            _members.RemoveAt(index);
+            var index = _random.Next(_sortedRingMembers.Count);
+            _world.KillHost(_sortedRingMembers[index].Host, resetsConnections: false);
+            _sortedRingMembers.RemoveAt(index);
             CrashCount++;
         }
     }
@@ -114,8 +114,8 @@ internal sealed class PoissonChurnSimulation
     private void StartLookup()
     {
         MoveJoinedNodesToMembers();
-        var keyId = ChordPaperSetup.PickRandomId(_random);
-        var origin = PickMember();
+        var keyId = ChordPaperSetup.PickRandomRingId(_random);
+        var origin = PickRandomRingMember();
         if (_world.Now < _measureFrom)
         {
             origin.FindSuccessor(keyId, static _ => { });
@@ -134,7 +134,7 @@ internal sealed class PoissonChurnSimulation
         });
     }
 
-    private SimulatedChordNode PickMember() => _members[_random.Next(_members.Count)];
+    private SimulatedChordNode PickRandomRingMember() => _sortedRingMembers[_random.Next(_sortedRingMembers.Count)];
 
     /// <summary>Counts the nodes that have become members since the last call.</summary>
     private void MoveJoinedNodesToMembers()
@@ -143,23 +143,24 @@ internal sealed class PoissonChurnSimulation
         {
             if (_joiningNodes[i].ChordNode.State == NodeState.Member)
             {
-                _members.Insert(FindSuccessorIndex(_joiningNodes[i].Self.Id), _joiningNodes[i]);
+                _sortedRingMembers.Insert(FindSuccessorIndex(_joiningNodes[i].Self.Id), _joiningNodes[i]);
                 _joiningNodes.RemoveAt(i);
                 JoinCount++;
             }
         }
     }
 
-    private NodeRef FindOwner(RingId keyId) => _members[FindSuccessorIndex(keyId) % _members.Count].Self;
+    private NodeRef FindOwner(RingId keyId) =>
+        _sortedRingMembers[FindSuccessorIndex(keyId) % _sortedRingMembers.Count].Self;
 
     /// <summary>The index of the first member at a place or behind it.</summary>
     private int FindSuccessorIndex(RingId keyId)
     {
-        var (low, high) = (0, _members.Count);
+        var (low, high) = (0, _sortedRingMembers.Count);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = _members[middle].Self.Id < keyId ? (middle + 1, high) : (low, middle);
+            (low, high) = _sortedRingMembers[middle].Self.Id < keyId ? (middle + 1, high) : (low, middle);
         }
 
         return low;

@@ -10,7 +10,7 @@ namespace Ordo.Chord.Simulator.Experiments;
 internal sealed record AcceptanceCriterion(string Description, string Target, string MeasuredValue, bool IsMet)
 {
     /// <summary>The word for a table.</summary>
-    public string Verdict => IsMet ? "holds" : "**missed**";
+    public string VerdictText => IsMet ? "holds" : "**missed**";
 }
 
 /// <summary>A table of the document.</summary>

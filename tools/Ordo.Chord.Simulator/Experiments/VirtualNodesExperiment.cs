@@ -23,14 +23,14 @@ internal sealed class VirtualNodesExperiment : IExperiment
             scale.ProgressWriter.WriteLine($"  {count} for each process");
             var placement = new KeyPlacement(scale.NodeCount, count, scale.Seed);
             var keysPerHost = new Distribution();
-            placement.AddKeysUpTo(MeanKeysPerHost * scale.NodeCount);
-            placement.AddKeyCountsTo(keysPerHost);
+            placement.PlaceKeysUntilTotal(MeanKeysPerHost * scale.NodeCount);
+            placement.AddHostKeyCountsToDistribution(keysPerHost);
             loads.Add((count, keysPerHost));
         }
 
         return new ReportSection(
             "Virtual nodes",
-            $"{NumberText.FormatGrouped(scale.NodeCount)} processes, each with r places on the ring, and {NumberText.FormatGrouped(MeanKeysPerHost * scale.NodeCount)} keys: how many of them each process has.",
+            $"{NumberText.FormatWithThousandsSeparator(scale.NodeCount)} processes, each with r places on the ring, and {NumberText.FormatWithThousandsSeparator(MeanKeysPerHost * scale.NodeCount)} keys: how many of them each process has.",
             "Figure 9 (10⁴ nodes, 10⁶ keys): from r = 1 to r = 20 the 99th percentile falls from 4.8 to 1.6 times the mean, and the 1st rises from 0 to 0.5 times the mean.",
             [
                 new ReportTable(
@@ -39,7 +39,7 @@ internal sealed class VirtualNodesExperiment : IExperiment
                         .. loads.Select(static load =>
                             (IReadOnlyList<string>)
                                 [
-                                    NumberText.FormatGrouped(load.VirtualNodes),
+                                    NumberText.FormatWithThousandsSeparator(load.VirtualNodes),
                                     KeysPerNodeExperiment.FormatMultipleOfMean(
                                         load.KeysPerHost.Percentile(0.01),
                                         load.KeysPerHost.Mean
@@ -82,13 +82,18 @@ internal sealed class VirtualNodesExperiment : IExperiment
                 "virtual nodes of each process, r",
                 0,
                 VirtualNodeCounts[^1] + 1,
-                [.. VirtualNodeCounts.Select(static count => new AxisTick(count, NumberText.FormatGrouped(count)))]
+                [
+                    .. VirtualNodeCounts.Select(static count => new AxisTick(
+                        count,
+                        NumberText.FormatWithThousandsSeparator(count)
+                    )),
+                ]
             ),
             ChartAxis.FromZero("keys of a process", loads.Max(static load => load.KeysPerHost.Percentile(0.99))),
             [
-                new ChartLine(
+                new ChartSeries(
                     "99th percentile",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.VirtualNodes,
@@ -96,9 +101,9 @@ internal sealed class VirtualNodesExperiment : IExperiment
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "1st percentile",
-                    ChartLineKind.Measured,
+                    ChartSeriesKind.Measured,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.VirtualNodes,
@@ -106,9 +111,9 @@ internal sealed class VirtualNodesExperiment : IExperiment
                         )),
                     ]
                 ),
-                new ChartLine(
+                new ChartSeries(
                     "mean",
-                    ChartLineKind.Reference,
+                    ChartSeriesKind.Reference,
                     [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.KeysPerHost.Mean))]
                 ),
             ]

@@ -95,7 +95,7 @@ internal sealed class ChordSimulationWorld
     /// <summary>
     /// All nodes whose process runs, on a ring or not. Slow: for the beginning and the end of an experiment.
     /// </summary>
-    public List<SimulatedChordNode> GetNodes()
+    public List<SimulatedChordNode> GetLiveNodes()
     {
         var nodes = new List<SimulatedChordNode>();
         foreach (var host in _hosts)
@@ -128,7 +128,7 @@ internal sealed class ChordSimulationWorld
                 && HasRoutingEntryFor(other, host.Address)
             )
             {
-                BreakConnection(other, host.Address);
+                ScheduleConnectionLostEvent(other, host.Address);
             }
         }
     }
@@ -158,7 +158,7 @@ internal sealed class ChordSimulationWorld
     }
 
     /// <summary>A host notices that its connection to an address broke, or that nobody listens there.</summary>
-    public void BreakConnection(SimulatedChordHost host, string address)
+    public void ScheduleConnectionLostEvent(SimulatedChordHost host, string address)
     {
         if (_pendingDisconnects.Add((host, address)))
         {

@@ -11,7 +11,7 @@ namespace Ordo.Chord.Simulator;
 internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number, string address)
 {
     private readonly List<SimulatedChordNode> _nodes = [];
-    private readonly Queue<Envelope> _bufferedMessages = new();
+    private readonly Queue<Envelope> _messagesReceivedWhilePaused = new();
 
     /// <summary>Its number in the world, from 0.</summary>
     public int Index { get; } = number;
@@ -47,7 +47,7 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     {
         if (IsPaused)
         {
-            _bufferedMessages.Enqueue(envelope);
+            _messagesReceivedWhilePaused.Enqueue(envelope);
         }
         else
         {
@@ -65,7 +65,7 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
         IsRunning = false;
         IsPaused = false;
         ResetsConnectionsWhenDown = resetsConnections;
-        _bufferedMessages.Clear();
+        _messagesReceivedWhilePaused.Clear();
         _nodes.Clear();
     }
 
@@ -83,14 +83,14 @@ internal sealed class SimulatedChordHost(ChordSimulationWorld world, int number,
     public void Resume()
     {
         IsPaused = false;
-        while (!IsPaused && _bufferedMessages.TryDequeue(out var envelope))
+        while (!IsPaused && _messagesReceivedWhilePaused.TryDequeue(out var envelope))
         {
             DispatchToNode(envelope);
         }
 
         foreach (var node in _nodes)
         {
-            node.ScheduleTimer();
+            node.ScheduleNextTick();
         }
     }
 

@@ -27,7 +27,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
     public long LostCount { get; private set; }
 
     /// <summary>How many were slow.</summary>
-    public long DelayedCount { get; private set; }
+    public long LatencySpikeCount { get; private set; }
 
     /// <summary>How many came to a process that had ended.</summary>
     public long UndeliverableCount { get; private set; }
@@ -47,7 +47,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
         if (!world.TryFindHost(envelope.To.Address, out var to))
         {
             UndeliverableCount++;
-            world.BreakConnection(from, envelope.To.Address);
+            world.ScheduleConnectionLostEvent(from, envelope.To.Address);
             return;
         }
 
@@ -73,7 +73,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
     {
         if (Profile.LatencySpikeChance > 0 && random.NextBool(Profile.LatencySpikeChance))
         {
-            DelayedCount++;
+            LatencySpikeCount++;
             return random.NextInRange(Profile.MaxLatency, Profile.MaxSpikeLatency);
         }
 
@@ -103,7 +103,12 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
 
     private void HandleArrival(InFlightMessage message)
     {
-        var (from, to, incarnation, envelope) = (message.From, message.To, message.TargetIncarnation, message.Envelope);
+        var (from, to, incarnation, envelope) = (
+            message.SourceHost,
+            message.TargetHost,
+            message.TargetIncarnation,
+            message.Envelope
+        );
         message.Clear();
         _messagePool.Push(message);
         if (!to.IsRunning || to.Incarnation != incarnation)
@@ -111,7 +116,7 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
             UndeliverableCount++;
             if (to.ResetsConnectionsWhenDown)
             {
-                world.BreakConnection(from, to.Address);
+                world.ScheduleConnectionLostEvent(from, to.Address);
             }
         }
         else
@@ -124,8 +129,8 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
     private sealed class InFlightMessage
     {
         private readonly SimulatedChordNetwork _network;
-        private SimulatedChordHost? _from;
-        private SimulatedChordHost? _to;
+        private SimulatedChordHost? _sourceHost;
+        private SimulatedChordHost? _targetHost;
 
         public InFlightMessage(SimulatedChordNetwork network)
         {
@@ -135,9 +140,9 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
 
         public Action ArrivalCallback { get; }
 
-        public SimulatedChordHost From => _from!;
+        public SimulatedChordHost SourceHost => _sourceHost!;
 
-        public SimulatedChordHost To => _to!;
+        public SimulatedChordHost TargetHost => _targetHost!;
 
         public int TargetIncarnation { get; private set; }
 
@@ -145,12 +150,12 @@ internal sealed class SimulatedChordNetwork(ChordSimulationWorld world, NetworkP
 
         public void Initialize(SimulatedChordHost from, SimulatedChordHost to, in Envelope envelope)
         {
-            (_from, _to, TargetIncarnation, Envelope) = (from, to, to.Incarnation, envelope);
+            (_sourceHost, _targetHost, TargetIncarnation, Envelope) = (from, to, to.Incarnation, envelope);
         }
 
         public void Clear()
         {
-            (_from, _to, Envelope) = (null, null, default);
+            (_sourceHost, _targetHost, Envelope) = (null, null, default);
         }
 
         private void OnArrival() => _network.HandleArrival(this);

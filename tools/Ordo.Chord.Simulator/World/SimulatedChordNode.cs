@@ -17,8 +17,8 @@ internal sealed class SimulatedChordNode
 
     private readonly ChordSimulationWorld _world;
     private readonly Action _timerCallback;
-    private readonly Dictionary<ulong, Action<OperationOutcome>> _pendingCallbacks = [];
-    private readonly int _incarnation;
+    private readonly Dictionary<ulong, Action<OperationOutcome>> _callbacksByRequestId = [];
+    private readonly int _hostIncarnationAtCreation;
     private Instant _timerDueAt = Instant.DistantFuture;
     private Instant _lastTickAt = Instant.DistantPast;
     private int _ticksAtSameInstant;
@@ -26,7 +26,7 @@ internal sealed class SimulatedChordNode
     public SimulatedChordNode(ChordSimulationWorld world, SimulatedChordHost host, ChordNode machine)
     {
         (_world, Host, ChordNode) = (world, host, machine);
-        _incarnation = host.Incarnation;
+        _hostIncarnationAtCreation = host.Incarnation;
         _timerCallback = OnTimer;
     }
 
@@ -40,7 +40,7 @@ internal sealed class SimulatedChordNode
     public NodeRef Self => ChordNode.Self;
 
     /// <summary>Whether its process runs in the life in which this node began.</summary>
-    public bool IsAlive => Host.IsRunning && Host.Incarnation == _incarnation;
+    public bool IsAlive => Host.IsRunning && Host.Incarnation == _hostIncarnationAtCreation;
 
     /// <summary>Whether it is on the ring.</summary>
     public bool IsOnRing => IsAlive && ChordNode.State is NodeState.Member or NodeState.Leaving;
@@ -76,7 +76,7 @@ internal sealed class SimulatedChordNode
     public void SubmitOperation(OperationKind kind, string key, string? text, Action<OperationOutcome> onCompleted)
     {
         var requestId = ChordNode.SubmitOperation(_world.Now, kind, key, text);
-        _pendingCallbacks.Add(requestId, onCompleted);
+        _callbacksByRequestId.Add(requestId, onCompleted);
         DrainOutbox();
     }
 
@@ -112,7 +112,7 @@ internal sealed class SimulatedChordNode
     }
 
     /// <summary>Sees to it that the machine is called when it wants to be.</summary>
-    public void ScheduleTimer()
+    public void ScheduleNextTick()
     {
         var next = Instant.Max(ChordNode.NextTickAt, _world.Now);
         if (ChordNode.NextTickAt != Instant.DistantFuture && (next < _timerDueAt || _timerDueAt < _world.Now))
@@ -156,16 +156,16 @@ internal sealed class SimulatedChordNode
         if (outbox.Outcomes.Count == 0)
         {
             outbox.Clear();
-            ScheduleTimer();
+            ScheduleNextTick();
             return;
         }
 
         OperationOutcome[] outcomes = [.. outbox.Outcomes];
         outbox.Clear();
-        ScheduleTimer();
+        ScheduleNextTick();
         foreach (var outcome in outcomes)
         {
-            if (_pendingCallbacks.Remove(outcome.RequestId, out var onCompleted))
+            if (_callbacksByRequestId.Remove(outcome.RequestId, out var onCompleted))
             {
                 onCompleted(outcome);
             }

@@ -8,7 +8,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DeregistrationDelay = TimeSpan.FromSeconds(3);
-    private static readonly HashSet<string> LegacyAddresses = [];
+    private static readonly HashSet<string> NoLegacyAddresses = [];
 
     private readonly List<SimulatedChordNode> _registeredNodes = [];
 
@@ -24,8 +24,8 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
         _registeredNodes.Add(node);
         world.Trace.WriteLine($"{node.Self.Address} is registered");
         node.Host.Pause();
-        BroadcastTable();
-        SchedulePoll(node);
+        BroadcastRegistryTable();
+        ScheduleRegistryTablePoll(node);
     }
 
     /// <summary>Takes a place back.</summary>
@@ -34,11 +34,11 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
         if (_registeredNodes.Remove(node))
         {
             world.Trace.WriteLine($"{node.Self.Address} is in the registry no more");
-            BroadcastTable();
+            BroadcastRegistryTable();
         }
     }
 
-    private void SchedulePoll(SimulatedChordNode node) => world.Events.ScheduleAfter(PollInterval, () =>
+    private void ScheduleRegistryTablePoll(SimulatedChordNode node) => world.Events.ScheduleAfter(PollInterval, () =>
         {
             if (!node.IsAlive)
             {
@@ -46,20 +46,20 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
             }
             else if (_registeredNodes.Contains(node))
             {
-                SendTable(node);
-                SchedulePoll(node);
+                SendRegistryTable(node);
+                ScheduleRegistryTablePoll(node);
             }
         });
 
-    private void BroadcastTable()
+    private void BroadcastRegistryTable()
     {
         foreach (var node in _registeredNodes)
         {
-            SendTable(node);
+            SendRegistryTable(node);
         }
     }
 
-    private void SendTable(SimulatedChordNode node) =>
+    private void SendRegistryTable(SimulatedChordNode node) =>
         world.Events.ScheduleAfter(world.Network.PickLatency() + node.Host.ExtraLatency, () =>
         {
             if (node.IsAlive && _registeredNodes.Contains(node))
@@ -76,7 +76,7 @@ internal sealed class SimulatedRegistry(ChordSimulationWorld world)
                             now,
                             node == NodeWithUnreachablePeers ? null : predecessor,
                             node == NodeWithUnreachablePeers ? [] : others,
-                            LegacyAddresses,
+                            NoLegacyAddresses,
                             node == NodeWithUnreachablePeers ? others : []
                         )
                 );

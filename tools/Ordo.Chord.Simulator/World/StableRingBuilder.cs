@@ -42,7 +42,7 @@ internal static class StableRingBuilder
             nodes[i]
                 .InvokeAndDrainOutbox(
                     (node, now) =>
-                        node.InitializeRoutingTable(
+                        node.StartInPrecomputedRing(
                             now,
                             nodes.Length == 1 ? null : refs[(index + refs.Length - 1) % refs.Length],
                             successors,

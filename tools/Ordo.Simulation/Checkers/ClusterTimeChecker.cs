@@ -14,7 +14,7 @@ namespace Ordo.Simulation;
 /// </param>
 internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = false)
 {
-    private const double MaxClockRate = 1.2;
+    private const double MaxClusterTimeToElapsedRatio = 1.2;
     private const long ToleranceMs = 2000;
 
     private (Instant Time, long ClusterTimeMs)? _firstSample;
@@ -29,7 +29,10 @@ internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = fals
         _firstSample ??= (isRestored ? default : now, clusterTimeMs);
         _firstFaultFreeSample ??= now >= _faultsEndAt ? _lastSample : null;
         var (start, startMs) = _firstSample.Value;
-        if (memberCount > 1 && clusterTimeMs - startMs > (MaxClockRate * (now - start).TotalMilliseconds) + ToleranceMs)
+        if (
+            memberCount > 1
+            && clusterTimeMs - startMs > (MaxClusterTimeToElapsedRatio * (now - start).TotalMilliseconds) + ToleranceMs
+        )
         {
             throw new InvariantViolationException(
                 nameof(ClusterTimeChecker),

@@ -24,7 +24,7 @@ internal sealed class DurabilityChecker
             index <= SnapshotIndex || (index.Value <= EntryTerms.Count && EntryTerms[(int)index.Value - 1] == term);
 
         /// <summary>Entries follow an index; a gap before them is what a snapshot covers.</summary>
-        public void WriteEntries(LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries)
+        public void ReplaceEntriesAfter(LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries)
         {
             if (previousIndex.Value < EntryTerms.Count)
             {
@@ -44,12 +44,12 @@ internal sealed class DurabilityChecker
     }
 
     /// <summary>A record with entries behind an index is flushed.</summary>
-    public void OnFlushed(MemberId member, LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries) =>
-        GetDurableLog(member).WriteEntries(previousIndex, entries);
+    public void OnEntriesFlushed(MemberId member, LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries) =>
+        GetOrCreateDurableLog(member).ReplaceEntriesAfter(previousIndex, entries);
 
     /// <summary>A snapshot from the leader is durable.</summary>
     public void OnSnapshotInstalled(MemberId member, LogIndex index) =>
-        GetDurableLog(member).SnapshotIndex = LogIndex.Max(GetDurableLog(member).SnapshotIndex, index);
+        GetOrCreateDurableLog(member).SnapshotIndex = LogIndex.Max(GetOrCreateDurableLog(member).SnapshotIndex, index);
 
     /// <summary>A member delivers an entry as the first.</summary>
     /// <param name="memberships">
@@ -59,7 +59,7 @@ internal sealed class DurabilityChecker
     {
         if (
             !memberships.Any(members =>
-                members.Voters.Count(voter => GetDurableLog(voter).ContainsEntry(index, term))
+                members.Voters.Count(voter => GetOrCreateDurableLog(voter).ContainsEntry(index, term))
                 > members.Voters.Count / 2
             )
         )
@@ -79,16 +79,16 @@ internal sealed class DurabilityChecker
     /// <param name="snapshotIndex">What its snapshot covers.</param>
     /// <param name="entries">The entries behind it.</param>
     /// <param name="committed">What was delivered anywhere so far.</param>
-    public void OnRecovered(
+    public void OnMemberRecovered(
         MemberId member,
         LogIndex snapshotIndex,
         ReadOnlySpan<RaftEntry> entries,
         StateMachineSafetyChecker committed
     )
     {
-        var beforeRestart = GetDurableLog(member);
+        var beforeRestart = GetOrCreateDurableLog(member);
         var recovered = new DurableLog { SnapshotIndex = snapshotIndex };
-        recovered.WriteEntries(snapshotIndex, entries);
+        recovered.ReplaceEntriesAfter(snapshotIndex, entries);
         _durableLogs[member] = recovered;
         for (var index = committed.LastCommittedIndex; index > snapshotIndex; index -= 1)
         {
@@ -110,7 +110,7 @@ internal sealed class DurabilityChecker
         }
     }
 
-    private DurableLog GetDurableLog(MemberId member)
+    private DurableLog GetOrCreateDurableLog(MemberId member)
     {
         if (!_durableLogs.TryGetValue(member, out var disk))
         {

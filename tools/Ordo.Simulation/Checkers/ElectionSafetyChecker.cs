@@ -10,7 +10,7 @@ namespace Ordo.Simulation;
 internal sealed class ElectionSafetyChecker
 {
     private readonly Dictionary<Term, (MemberId Member, ulong Incarnation)> _leadersByTerm = [];
-    private readonly Dictionary<(Term Term, MemberId Voter), MemberId> _votes = [];
+    private readonly Dictionary<(Term Term, MemberId Voter), MemberId> _candidatesByTermAndVoter = [];
 
     /// <summary>A member takes itself for the leader of a term.</summary>
     public void OnBecameLeader(Term term, MemberId member, ulong incarnation)
@@ -28,11 +28,14 @@ internal sealed class ElectionSafetyChecker
     /// <summary>A member told that a candidate has its vote.</summary>
     public void OnVoted(Term term, MemberId voter, MemberId candidate)
     {
-        if (!_votes.TryAdd((term, voter), candidate) && _votes[(term, voter)] != candidate)
+        if (
+            !_candidatesByTermAndVoter.TryAdd((term, voter), candidate)
+            && _candidatesByTermAndVoter[(term, voter)] != candidate
+        )
         {
             throw new InvariantViolationException(
                 nameof(ElectionSafetyChecker),
-                $"M{voter} voted for M{_votes[(term, voter)]} and for M{candidate} in term {term}"
+                $"M{voter} voted for M{_candidatesByTermAndVoter[(term, voter)]} and for M{candidate} in term {term}"
             );
         }
     }

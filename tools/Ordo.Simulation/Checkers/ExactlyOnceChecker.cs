@@ -9,30 +9,30 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class ExactlyOnceChecker
 {
-    private readonly Dictionary<(MemberId Member, ulong Incarnation), ulong> _lastCommandNumbers = [];
+    private readonly Dictionary<(MemberId Member, ulong Incarnation), ulong> _lastCommandNumberByIncarnation = [];
     private readonly Dictionary<(string Name, string Key), CommandExecution> _executionsByIdempotencyKey = [];
     private readonly Dictionary<(ulong Session, ulong Number), CommandExecution> _executionsBySessionRequest = [];
     private readonly Dictionary<
         (MemberId Member, ulong Incarnation, string Name, int Count),
-        RequestCounts
+        AtMostOnceRequestCounts
     > _atMostOnceRequestCounts = [];
 
     /// <summary>
     /// Requests without key and session at one life of a member: how many took effect, and how many may have.
     /// </summary>
-    private sealed class RequestCounts
+    private sealed class AtMostOnceRequestCounts
     {
-        public int Applied { get; set; }
+        public int AppliedCount { get; set; }
 
-        public int Acknowledged { get; set; }
+        public int AcknowledgedCount { get; set; }
 
-        public int OutcomeUnknown { get; set; }
+        public int UnknownOutcomeCount { get; set; }
     }
 
     /// <summary>
     /// Whose key a command carries: keys of sequences and of topics have nothing to do with each other.
     /// </summary>
-    public static (string Name, string Key)? GetIdempotencyKey(Command command) =>
+    public static (string Name, string Key)? GetScopedIdempotencyKey(Command command) =>
         command switch
         {
             NextIdsCommand { IdempotencyKey: { } key } next => (next.Name, key),
@@ -46,14 +46,14 @@ internal sealed class ExactlyOnceChecker
     {
         var envelope = execution.Envelope;
         var incarnation = (envelope.Origin.Member, envelope.Origin.Incarnation);
-        if (envelope.Origin.CommandNumber != _lastCommandNumbers.GetValueOrDefault(incarnation) + 1)
+        if (envelope.Origin.CommandNumber != _lastCommandNumberByIncarnation.GetValueOrDefault(incarnation) + 1)
         {
             throw CreateViolation(
-                $"origin {envelope.Origin} took effect after number {_lastCommandNumbers.GetValueOrDefault(incarnation)}"
+                $"origin {envelope.Origin} took effect after number {_lastCommandNumberByIncarnation.GetValueOrDefault(incarnation)}"
             );
         }
 
-        _lastCommandNumbers[incarnation] = envelope.Origin.CommandNumber;
+        _lastCommandNumberByIncarnation[incarnation] = envelope.Origin.CommandNumber;
     }
 
     /// <summary>A command took effect.</summary>
@@ -65,13 +65,18 @@ internal sealed class ExactlyOnceChecker
         {
             OnAppliedInSession(session, execution);
         }
-        else if (GetIdempotencyKey(envelope.Command) is { } key)
+        else if (GetScopedIdempotencyKey(envelope.Command) is { } key)
         {
             OnAppliedWithIdempotencyKey(key, execution);
         }
         else if (envelope.Command is NextIdsCommand plain && execution.IssuesNewIds)
         {
-            GetRequestCounts(envelope.Origin.Member, envelope.Origin.Incarnation, plain.Name, plain.Count).Applied++;
+            GetOrCreateRequestCounts(
+                envelope.Origin.Member,
+                envelope.Origin.Incarnation,
+                plain.Name,
+                plain.Count
+            ).AppliedCount++;
         }
     }
 
@@ -109,9 +114,9 @@ internal sealed class ExactlyOnceChecker
         bool acknowledged
     )
     {
-        var counts = GetRequestCounts(member, incarnation, command.Name, command.Count);
-        counts.Acknowledged += acknowledged ? 1 : 0;
-        counts.OutcomeUnknown += acknowledged ? 0 : 1;
+        var counts = GetOrCreateRequestCounts(member, incarnation, command.Name, command.Count);
+        counts.AcknowledgedCount += acknowledged ? 1 : 0;
+        counts.UnknownOutcomeCount += acknowledged ? 0 : 1;
     }
 
     /// <summary>Every attempt of a keyed request was refused as not done.</summary>
@@ -128,11 +133,14 @@ internal sealed class ExactlyOnceChecker
     {
         foreach (var ((member, incarnation, name, count), counts) in _atMostOnceRequestCounts)
         {
-            if (counts.Applied < counts.Acknowledged || counts.Applied > counts.Acknowledged + counts.OutcomeUnknown)
+            if (
+                counts.AppliedCount < counts.AcknowledgedCount
+                || counts.AppliedCount > counts.AcknowledgedCount + counts.UnknownOutcomeCount
+            )
             {
                 throw CreateViolation(
-                    $"of the requests for {count} of {name} at M{member} (boot {incarnation}) {counts.Acknowledged} were answered and {counts.OutcomeUnknown} unknown, "
-                        + $"but {counts.Applied} took effect"
+                    $"of the requests for {count} of {name} at M{member} (boot {incarnation}) {counts.AcknowledgedCount} were answered and {counts.UnknownOutcomeCount} unknown, "
+                        + $"but {counts.AppliedCount} took effect"
                 );
             }
         }
@@ -196,11 +204,11 @@ internal sealed class ExactlyOnceChecker
         }
     }
 
-    private RequestCounts GetRequestCounts(MemberId member, ulong incarnation, string name, int count)
+    private AtMostOnceRequestCounts GetOrCreateRequestCounts(MemberId member, ulong incarnation, string name, int count)
     {
         if (!_atMostOnceRequestCounts.TryGetValue((member, incarnation, name, count), out var counts))
         {
-            _atMostOnceRequestCounts[(member, incarnation, name, count)] = counts = new RequestCounts();
+            _atMostOnceRequestCounts[(member, incarnation, name, count)] = counts = new AtMostOnceRequestCounts();
         }
 
         return counts;

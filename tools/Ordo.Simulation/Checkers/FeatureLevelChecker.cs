@@ -8,13 +8,13 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class FeatureLevelChecker
 {
-    private readonly Dictionary<MemberId, int> _supportedLevels = [];
+    private readonly Dictionary<MemberId, int> _supportedLevelByMember = [];
 
     /// <summary>The level by now.</summary>
     public int CurrentLevel { get; private set; } = FeatureLevel.Initial;
 
     /// <summary>The program on a member knows the levels up to this one.</summary>
-    public void SetSupportedLevel(MemberId member, int level) => _supportedLevels[member] = level;
+    public void SetMemberSupportedLevel(MemberId member, int level) => _supportedLevelByMember[member] = level;
 
     /// <summary>A command took effect while these were the members.</summary>
     public void OnCommandApplied(CommandExecution execution, IReadOnlyList<MemberId> members)
@@ -30,7 +30,7 @@ internal sealed class FeatureLevelChecker
     {
         CurrentLevel = Math.Max(CurrentLevel, targetLevel);
         foreach (
-            var (member, level) in _supportedLevels.Where(supported =>
+            var (member, level) in _supportedLevelByMember.Where(supported =>
                 members.Any(member => member.Value == supported.Key.Value)
             )
         )

@@ -19,7 +19,7 @@ internal sealed class IdOrderChecker
         {
             case CreateSequenceCommand create
                 when execution.Result is { Status: CommandStatus.Ok, AlreadyExisted: false, IsReplayed: false }:
-                _lastIdAndStepBySequence[create.Name] = (create.Start - create.Step, create.Step);
+                _lastIdAndStepBySequence[create.Name] = (create.StartId - create.Step, create.Step);
                 break;
             case RemoveSequenceCommand remove
                 when execution.Result.Status == CommandStatus.Ok && !execution.Result.IsReplayed:

@@ -14,21 +14,25 @@ internal sealed class InvariantCheckers
     /// <summary>A reload copies the state of all clients, so it is rare enough to keep a seed fast.</summary>
     private const double SnapshotReloadChance = 0.05;
 
-    private readonly Func<OrdoState> _createState;
+    private readonly Func<OrdoState> _createInitialState;
     private readonly OrdoState _referenceState;
-    private readonly bool _usesLocalLog;
+    private readonly bool _membersStoreLogOnDisk;
     private Action<CommandExecution>? _onCommandApplied;
 
     /// <param name="usesLocalLog">
     /// Whether the members keep the log, so that each entry must be on a majority of their disks.
     /// </param>
     /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
-    public InvariantCheckers(IReadOnlyList<MemberId> members, bool usesLocalLog, RestoredClusterState? restored = null)
+    public InvariantCheckers(
+        IReadOnlyList<MemberId> members,
+        bool usesLocalLog,
+        RestoredClusterInitialState? restored = null
+    )
     {
-        _createState = () => restored?.Backup.LoadState() ?? new OrdoState();
-        _referenceState = _createState();
+        _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState();
+        _referenceState = _createInitialState();
         StateConsistencyChecker = new StateConsistencyChecker(_referenceState.Position);
-        _usesLocalLog = usesLocalLog;
+        _membersStoreLogOnDisk = usesLocalLog;
         DurabilityChecker = new DurabilityChecker();
         MembershipChangeChecker = new MembershipChangeChecker(
             restored?.Configuration.Membership ?? new Membership(members)
@@ -96,7 +100,7 @@ internal sealed class InvariantCheckers
         Action<CommandExecution>? observer
     )
     {
-        SnapshotEquivalenceChecker = new SnapshotEquivalenceChecker(_createState, random, SnapshotReloadChance);
+        SnapshotEquivalenceChecker = new SnapshotEquivalenceChecker(_createInitialState, random, SnapshotReloadChance);
         _onCommandApplied = numbers.OnCommandApplied + observer;
     }
 
@@ -109,9 +113,14 @@ internal sealed class InvariantCheckers
         }
 
         MembershipChangeChecker.OnCommitted(member, entry);
-        if (_usesLocalLog)
+        if (_membersStoreLogOnDisk)
         {
-            DurabilityChecker.OnCommitted(member, entry.Index, entry.Term, MembershipChangeChecker.PossibleMemberships);
+            DurabilityChecker.OnCommitted(
+                member,
+                entry.Index,
+                entry.Term,
+                MembershipChangeChecker.PossiblyActiveMemberships
+            );
         }
 
         if (entry.Kind == EntryKind.ConfigurationChange)
@@ -122,13 +131,13 @@ internal sealed class InvariantCheckers
                 Membership.Read(entry.Command.Span).AllMembers
             );
             _referenceState.ApplyClusterConfiguration(entry.Command.Span);
-            SnapshotEquivalenceChecker?.OnMembersChanged(entry.Command.Span);
+            SnapshotEquivalenceChecker?.OnClusterConfigurationApplied(entry.Command.Span);
             StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
         }
 
         if (entry.Kind == EntryKind.Command)
         {
-            ApplyCommand(entry, now);
+            ApplyCommandAndRunCheckers(entry, now);
         }
     }
 
@@ -136,7 +145,7 @@ internal sealed class InvariantCheckers
     public void CheckOffsetOutOfRange(string topic, TopicCursor from, TopicPage page) =>
         RetentionChecker.CheckOffsetOutOfRange(from, page, _referenceState.Topics.Find(topic));
 
-    private void ApplyCommand(in RaftEntry entry, Instant now)
+    private void ApplyCommandAndRunCheckers(in RaftEntry entry, Instant now)
     {
         var applied = _referenceState.Apply(entry.Command.Span);
         if (applied.Outcome != ApplyOutcome.Applied)
@@ -166,7 +175,7 @@ internal sealed class InvariantCheckers
             RetentionChecker.OnCommandApplied(execution, topic);
         }
 
-        RecordSequenceValue(execution);
+        RecordSequenceLastId(execution);
     }
 
     private static string? GetTopicName(Command command) =>
@@ -178,7 +187,7 @@ internal sealed class InvariantCheckers
             _ => null,
         };
 
-    private void RecordSequenceValue(CommandExecution execution)
+    private void RecordSequenceLastId(CommandExecution execution)
     {
         var name = execution.Envelope.Command switch
         {
@@ -189,7 +198,7 @@ internal sealed class InvariantCheckers
         };
         if (name is not null)
         {
-            ReadValueChecker.OnValueChanged(
+            ReadValueChecker.OnSequenceLastIdChanged(
                 name,
                 execution.Position,
                 _referenceState.Sequences.TryGet(name, out var info) ? info.LastId : null

@@ -22,7 +22,7 @@ internal sealed class LivenessChecker
         {
             throw new InvariantViolationException(
                 nameof(LivenessChecker),
-                $"long after the last fault {unfinishedClients} clients still wait, and the members have applied {string.Join(", ", applied.Select(FormatIndex))}"
+                $"long after the last fault {unfinishedClients} clients still wait, and the members have applied {string.Join(", ", applied.Select(FormatAppliedIndex))}"
             );
         }
     }
@@ -42,5 +42,5 @@ internal sealed class LivenessChecker
         }
     }
 
-    private static string FormatIndex(LogIndex? index) => index?.ToString() ?? "nothing";
+    private static string FormatAppliedIndex(LogIndex? index) => index?.ToString() ?? "nothing";
 }

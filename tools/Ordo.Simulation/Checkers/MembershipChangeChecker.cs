@@ -19,7 +19,7 @@ internal sealed class MembershipChangeChecker(Membership initial)
     /// <summary>
     /// The last one that was delivered, and those that were in some log and may come next: a leader counts by its own.
     /// </summary>
-    public IEnumerable<Membership> PossibleMemberships =>
+    public IEnumerable<Membership> PossiblyActiveMemberships =>
         [_committedMembership, .. _observedMemberships.Where(_committedMembership.DiffersByAtMostOneVoter)];
 
     /// <summary>Who takes part, by what was delivered.</summary>

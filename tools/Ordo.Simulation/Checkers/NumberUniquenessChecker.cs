@@ -9,9 +9,9 @@ namespace Ordo.Simulation;
 /// <remarks>This is also the operator's own record of the numbers in use, which outlives every cluster.</remarks>
 internal sealed class NumberUniquenessChecker
 {
-    private readonly Dictionary<CounterKey, (long Last, ulong Position)> _lastIssuedByCounter = [];
-    private readonly HashSet<CounterKey> _closedPeriods = [];
-    private readonly HashSet<CounterKey> _countersInBackup = [];
+    private readonly Dictionary<SequencePeriodKey, (long Last, ulong Position)> _lastIssuedBySequencePeriod = [];
+    private readonly HashSet<SequencePeriodKey> _closedPeriods = [];
+    private readonly HashSet<SequencePeriodKey> _periodsInBackup = [];
     private readonly HashSet<string> _sequenceNamesInBackup = [];
 
     /// <summary>Whether no number was issued between the latest backup and the loss of its cluster.</summary>
@@ -22,20 +22,20 @@ internal sealed class NumberUniquenessChecker
 
     /// <summary>The last number that any cluster issued, or 0. The date is the default for a plain sequence.</summary>
     public long GetLastIssuedNumber(string name, DateOnly date) =>
-        _lastIssuedByCounter.GetValueOrDefault(new CounterKey(name, date)).Last;
+        _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date)).Last;
 
     /// <summary>Whether a last number was stated for every sequence in use that the backup does not know.</summary>
     public bool CoversSequencesCreatedAfterBackup(OrdoState state) =>
-        _lastIssuedByCounter
+        _lastIssuedBySequencePeriod
             .Keys.Where(counter => !_sequenceNamesInBackup.Contains(counter.Name))
             .GroupBy(counter => counter.Name)
-            .All(counters => counters.Any(counter => CoversLastIssuedNumber(state, counter)));
+            .All(counters => counters.Any(counter => StateCoversLastIssuedNumber(state, counter)));
 
     /// <summary>Whether the last number was stated for every period in use that the backup does not know.</summary>
     public bool CoversPeriodsCreatedAfterBackup(OrdoState state, string name) =>
-        _lastIssuedByCounter
-            .Keys.Where(counter => counter.Name == name && !_countersInBackup.Contains(counter))
-            .All(counter => CoversLastIssuedNumber(state, counter));
+        _lastIssuedBySequencePeriod
+            .Keys.Where(counter => counter.Name == name && !_periodsInBackup.Contains(counter))
+            .All(counter => StateCoversLastIssuedNumber(state, counter));
 
     /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
@@ -48,16 +48,16 @@ internal sealed class NumberUniquenessChecker
         switch (execution.Envelope.Command)
         {
             case NextIdsCommand next when IsPermanentSequence(next.Name):
-                OnIssued(new CounterKey(next.Name, default), execution);
+                OnNumbersIssued(new SequencePeriodKey(next.Name, default), execution);
                 break;
             case IssueNumbersCommand issue when IsPermanentSequence(issue.RegisterName):
-                OnIssued(new CounterKey(issue.RegisterName, issue.DocumentDate), execution);
+                OnNumbersIssued(new SequencePeriodKey(issue.RegisterName, issue.DocumentDate), execution);
                 break;
             case ClosePeriodCommand { IsClosed: true } close when IsPermanentSequence(close.RegisterName):
-                _closedPeriods.Add(CounterKey.ForPeriod(close.RegisterName, close.PeriodName));
+                _closedPeriods.Add(SequencePeriodKey.ForPeriod(close.RegisterName, close.PeriodName));
                 break;
             case ClosePeriodCommand reopen when IsPermanentSequence(reopen.RegisterName):
-                _closedPeriods.Remove(CounterKey.ForPeriod(reopen.RegisterName, reopen.PeriodName));
+                _closedPeriods.Remove(SequencePeriodKey.ForPeriod(reopen.RegisterName, reopen.PeriodName));
                 break;
         }
     }
@@ -66,7 +66,7 @@ internal sealed class NumberUniquenessChecker
     public void OnRestore(OrdoState backup)
     {
         _closedPeriods.Clear();
-        _countersInBackup.Clear();
+        _periodsInBackup.Clear();
         _sequenceNamesInBackup.Clear();
         MaxIdsIssuedAfterBackup = 0;
         foreach (
@@ -76,7 +76,9 @@ internal sealed class NumberUniquenessChecker
         )
         {
             _sequenceNamesInBackup.Add(sequence.Name);
-            var (last, position) = _lastIssuedByCounter.GetValueOrDefault(new CounterKey(sequence.Name, default));
+            var (last, position) = _lastIssuedBySequencePeriod.GetValueOrDefault(
+                new SequencePeriodKey(sequence.Name, default)
+            );
             if (position > backup.Position)
             {
                 MaxIdsIssuedAfterBackup = Math.Max(MaxIdsIssuedAfterBackup, last - sequence.LastId);
@@ -84,8 +86,8 @@ internal sealed class NumberUniquenessChecker
 
             foreach (var period in backup.Registers.DescribeRegister(sequence.Name)?.Periods ?? [])
             {
-                var counter = CounterKey.ForPeriod(sequence.Name, period.Name);
-                _countersInBackup.Add(counter);
+                var counter = SequencePeriodKey.ForPeriod(sequence.Name, period.Name);
+                _periodsInBackup.Add(counter);
                 if (period.ClosedAtMs > 0)
                 {
                     _closedPeriods.Add(counter);
@@ -93,28 +95,30 @@ internal sealed class NumberUniquenessChecker
             }
         }
 
-        BackupCoversAllIssuedNumbers = _lastIssuedByCounter.Values.All(issued => issued.Position <= backup.Position);
+        BackupCoversAllIssuedNumbers = _lastIssuedBySequencePeriod.Values.All(issued =>
+            issued.Position <= backup.Position
+        );
     }
 
     private static bool IsPermanentSequence(string name) =>
         name.StartsWith(CommandGenerator.PermanentNamePrefix, StringComparison.Ordinal);
 
-    private bool CoversLastIssuedNumber(OrdoState state, CounterKey counter)
+    private bool StateCoversLastIssuedNumber(OrdoState state, SequencePeriodKey counter)
     {
-        var last = _lastIssuedByCounter[counter].Last;
+        var last = _lastIssuedBySequencePeriod[counter].Last;
         return state.Registers.DescribeRegister(counter.Name) is { } register
             ? register.Periods.Any(period =>
-                CounterKey.ForPeriod(counter.Name, period.Name) == counter && period.LastId >= last
+                SequencePeriodKey.ForPeriod(counter.Name, period.Name) == counter && period.LastIssuedId >= last
             )
             : state.Sequences.TryGet(counter.Name, out var sequence) && sequence.LastId >= last;
     }
 
-    private void OnIssued(CounterKey counter, CommandExecution execution)
+    private void OnNumbersIssued(SequencePeriodKey counter, CommandExecution execution)
     {
         var result = execution.Result;
         var number =
             $"{result.NumberTemplate?.Format(result.FirstIdOrOffset) ?? $"{result.FirstIdOrOffset}"} of {counter.Name}";
-        if (_lastIssuedByCounter.TryGetValue(counter, out var earlier) && result.FirstIdOrOffset <= earlier.Last)
+        if (_lastIssuedBySequencePeriod.TryGetValue(counter, out var earlier) && result.FirstIdOrOffset <= earlier.Last)
         {
             throw new InvariantViolationException(
                 nameof(NumberUniquenessChecker),
@@ -130,16 +134,16 @@ internal sealed class NumberUniquenessChecker
             );
         }
 
-        _lastIssuedByCounter[counter] = (result.LastIdOrOffset, execution.Position);
+        _lastIssuedBySequencePeriod[counter] = (result.LastIdOrOffset, execution.Position);
     }
 
     /// <summary>A plain sequence, or one daily period of a register.</summary>
-    private readonly record struct CounterKey(string Name, DateOnly Date)
+    private readonly record struct SequencePeriodKey(string Name, DateOnly Date)
     {
-        public static CounterKey ForPeriod(string name, string period)
+        public static SequencePeriodKey ForPeriod(string name, string period)
         {
             _ = PeriodRule.TryParseDate(period, out var date);
-            return new CounterKey(name, date);
+            return new SequencePeriodKey(name, date);
         }
     }
 }

@@ -7,10 +7,10 @@ namespace Ordo.Simulation;
 internal sealed class ReadValueChecker
 {
     private readonly Dictionary<string, List<(ulong Position, long? Last)>> _valueHistoryBySequence = [];
-    private readonly Dictionary<string, ulong> _lastLocalReadPositions = [];
+    private readonly Dictionary<string, ulong> _lastLocalReadPositionByIncarnation = [];
 
     /// <summary>A sequence has another last id from a position on; null when it was removed.</summary>
-    public void OnValueChanged(string name, ulong position, long? last)
+    public void OnSequenceLastIdChanged(string name, ulong position, long? last)
     {
         if (!_valueHistoryBySequence.TryGetValue(name, out var values))
         {
@@ -23,7 +23,7 @@ internal sealed class ReadValueChecker
     /// <summary>A read has seen a value at a position.</summary>
     public void CheckRead(string name, ulong position, long? last)
     {
-        var expected = GetValueAt(name, position);
+        var expected = GetLastIdAtPosition(name, position);
         if (expected != last)
         {
             throw new InvariantViolationException(
@@ -34,9 +34,9 @@ internal sealed class ReadValueChecker
     }
 
     /// <summary>One life of a member has answered a local read from a position.</summary>
-    public void CheckLocalRead(string incarnation, ulong position)
+    public void CheckLocalReadIsMonotonic(string incarnation, ulong position)
     {
-        if (_lastLocalReadPositions.TryGetValue(incarnation, out var previous) && position < previous)
+        if (_lastLocalReadPositionByIncarnation.TryGetValue(incarnation, out var previous) && position < previous)
         {
             throw new InvariantViolationException(
                 nameof(ReadValueChecker),
@@ -44,10 +44,10 @@ internal sealed class ReadValueChecker
             );
         }
 
-        _lastLocalReadPositions[incarnation] = position;
+        _lastLocalReadPositionByIncarnation[incarnation] = position;
     }
 
-    private long? GetValueAt(string name, ulong position)
+    private long? GetLastIdAtPosition(string name, ulong position)
     {
         if (!_valueHistoryBySequence.TryGetValue(name, out var values))
         {

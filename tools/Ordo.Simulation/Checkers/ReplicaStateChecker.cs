@@ -17,7 +17,7 @@ internal sealed class ReplicaStateChecker(TopicOffsetChecker offsets)
 
         while (states.Count <= offset && offsets.FindMessage(topicId, states.Count) is { } message)
         {
-            states.Add(TopicReplicaClient.ApplyMessage(states[^1], message));
+            states.Add(TopicReplicaClient.ApplyMessageToStateHash(states[^1], message));
         }
 
         if (offset >= states.Count || states[(int)offset] != state)

@@ -21,7 +21,7 @@ internal sealed class RetentionChecker
         )
         {
             var newer = _checkpointOffsetsByTopic.GetValueOrDefault(topic.Id).Newer;
-            _checkpointOffsetsByTopic[topic.Id] = (newer == 0 ? seal.Offset : newer, seal.Offset);
+            _checkpointOffsetsByTopic[topic.Id] = (newer == 0 ? seal.LastCoveredOffset : newer, seal.LastCoveredOffset);
         }
 
         if (topic.Retention != default)
@@ -33,11 +33,11 @@ internal sealed class RetentionChecker
             _checkpointOffsetsByTopic.TryGetValue(topic.Id, out var checkpoints) ? checkpoints.Older
             : _topicIdsWithRetention.Contains(topic.Id) ? topic.LastOffset
             : 0;
-        if (topic.FirstOffset - 1 > maxTrimmableOffset)
+        if (topic.FirstRetainedOffset - 1 > maxTrimmableOffset)
         {
             throw new InvariantViolationException(
                 nameof(RetentionChecker),
-                $"{topic.Name} has let go messages up to {topic.FirstOffset - 1} at position {execution.Position}, only those up to {maxTrimmableOffset} may go"
+                $"{topic.Name} has let go messages up to {topic.FirstRetainedOffset - 1} at position {execution.Position}, only those up to {maxTrimmableOffset} may go"
             );
         }
     }
@@ -51,7 +51,7 @@ internal sealed class RetentionChecker
             topic is null
             || topic.Id != page.TopicId
             || (from.TopicId != 0 && from.TopicId != page.TopicId)
-            || from.NextOffset < topic.FirstOffset;
+            || from.NextOffset < topic.FirstRetainedOffset;
         if (!isOutOfRange || (page.CheckpointOffset > 0 && page.NextCursor.NextOffset != page.CheckpointOffset + 1))
         {
             throw new InvariantViolationException(

@@ -32,12 +32,12 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         StateReads.PickRandom(random).Run(NeverReloadedState, random);
         if (random.NextBool(reloadChance))
         {
-            ReloadFromSnapshot();
+            ReloadSnapshotAndCompareReads();
         }
     }
 
     /// <summary>The reference state has applied a cluster configuration.</summary>
-    public void OnMembersChanged(ReadOnlySpan<byte> members)
+    public void OnClusterConfigurationApplied(ReadOnlySpan<byte> members)
     {
         NeverReloadedState.ApplyClusterConfiguration(members);
         _reloadedState.ApplyClusterConfiguration(members);
@@ -62,11 +62,11 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         }
     }
 
-    private void ReloadFromSnapshot()
+    private void ReloadSnapshotAndCompareReads()
     {
         var loader = new StateSnapshotLoader();
-        _reloadedState.CreateSnapshot().Write(loader.AppendChunk);
-        _reloadedState = loader.Finish();
+        _reloadedState.CreateSnapshot().VerifyAndWriteInChunks(loader.LoadChunk);
+        _reloadedState = loader.VerifyCompleteAndGetState();
 
         // Reads could fill a cache and hide that it started empty, so most reloads are not followed by any.
         foreach (var read in random.NextBool(0.25) ? StateReads.All : [])

@@ -16,7 +16,7 @@ internal sealed class TopicOffsetChecker
     private readonly Dictionary<ulong, ulong> _creationPositionsByTopicId = [];
     private readonly Dictionary<string, CommandExecution> _executionsByMessage = [];
 
-    public static string DecodeText(ReadOnlyMemory<byte> data) => Encoding.ASCII.GetString(data.Span);
+    public static string DecodeMessageText(ReadOnlyMemory<byte> data) => Encoding.ASCII.GetString(data.Span);
 
     /// <summary>The message that got an offset in one life of a topic; null when none did.</summary>
     public string? FindMessage(ulong topicId, long offset) =>
@@ -25,7 +25,7 @@ internal sealed class TopicOffsetChecker
             : null;
 
     /// <summary>The log position at which a topic was created, or 0. The IDs themselves have no order.</summary>
-    public ulong GetCreationPosition(ulong topicId) => _creationPositionsByTopicId.GetValueOrDefault(topicId);
+    public ulong GetTopicCreationPosition(ulong topicId) => _creationPositionsByTopicId.GetValueOrDefault(topicId);
 
     /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
@@ -55,9 +55,9 @@ internal sealed class TopicOffsetChecker
     }
 
     /// <summary>A publication is answered: gives the execution that it must be the answer of.</summary>
-    public CommandExecution CheckResponse(PublishCommand publish, in CommandResult result)
+    public CommandExecution CheckPublishResponse(PublishCommand publish, in CommandResult result)
     {
-        var execution = _executionsByMessage.GetValueOrDefault(DecodeText(publish.Messages[0].Data));
+        var execution = _executionsByMessage.GetValueOrDefault(DecodeMessageText(publish.Messages[0].Data));
         return
             execution is not null
             && execution.Result.FirstIdOrOffset == result.FirstIdOrOffset
@@ -99,7 +99,7 @@ internal sealed class TopicOffsetChecker
 
         foreach (var message in publish.Messages)
         {
-            var text = DecodeText(message.Data);
+            var text = DecodeMessageText(message.Data);
             if (!_executionsByMessage.TryAdd(text, execution))
             {
                 throw CreateViolation(

@@ -13,7 +13,7 @@ internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
         var next = from.NextOffset;
         foreach (var message in page.Messages)
         {
-            var text = TopicOffsetChecker.DecodeText(message.Data);
+            var text = TopicOffsetChecker.DecodeMessageText(message.Data);
             if (message.Offset != next || text != offsets.FindMessage(page.TopicId, next))
             {
                 throw CreateViolation(

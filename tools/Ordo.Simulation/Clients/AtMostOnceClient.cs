@@ -7,7 +7,7 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
 {
     protected override void SendNextRequest()
     {
-        if (ShouldPublish)
+        if (ShouldPublishThisTime)
         {
             Publish(GeneratePublishCommand());
             return;
@@ -16,7 +16,7 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
         var command = new NextIdsCommand(PickSequenceName(), PickIdCount());
         SendCommand(PickHost(), command, sessionRequestId: null, (attempt, outcome, result) =>
         {
-            OnAttemptCompleted(attempt, command, outcome, result);
+            OnNextIdsAttemptCompleted(attempt, command, outcome, result);
             ScheduleNextRequest();
         });
     }
@@ -28,7 +28,7 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
             {
                 World.Checkers.LinearizabilityChecker.OnCommandCompleted(
                     attempt.AcknowledgedPositionAtStart,
-                    World.Checkers.TopicOffsetChecker.CheckResponse(command, result).Position,
+                    World.Checkers.TopicOffsetChecker.CheckPublishResponse(command, result).Position,
                     $"a publication to {command.TopicName}"
                 );
             }
@@ -36,7 +36,7 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
             ScheduleNextRequest();
         });
 
-    private void OnAttemptCompleted(
+    private void OnNextIdsAttemptCompleted(
         CommandAttempt attempt,
         NextIdsCommand command,
         AttemptOutcome outcome,

@@ -44,7 +44,7 @@ internal sealed class CommandAttempt(
     }
 
     protected override MemberInput CreateMemberInput(Instant deadline) =>
-        new SubmitInput(this, command, sessionRequestId, deadline, principal);
+        new SubmitCommandInput(this, command, sessionRequestId, deadline, principal);
 
     protected override void OnConnectionRefused() => ReportOutcome(AttemptOutcome.Unavailable, default);
 
@@ -53,8 +53,9 @@ internal sealed class CommandAttempt(
     private void ReportOutcome(AttemptOutcome outcome, in CommandResult result)
     {
         var counters = World.Counters;
-        counters.Commands++;
-        World.LastResponseAt = outcome == AttemptOutcome.Completed ? World.EventQueue.Now : World.LastResponseAt;
+        counters.CommandAttempts++;
+        World.LastCommandResultAt =
+            outcome == AttemptOutcome.Completed ? World.EventQueue.Now : World.LastCommandResultAt;
         counters.CommandsCompleted += outcome == AttemptOutcome.Completed ? 1 : 0;
         counters.CommandsUnavailable += outcome == AttemptOutcome.Unavailable ? 1 : 0;
         counters.CommandsWithUnknownOutcome += outcome == AttemptOutcome.Unknown ? 1 : 0;
@@ -63,7 +64,7 @@ internal sealed class CommandAttempt(
         World.Trace.WriteLine(
             $"#{AttemptId} {command} {sessionRequestId} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.FirstIdOrOffset}..{result.LastIdOrOffset}"
         );
-        World.Observer.CommandCompleted?.Invoke(this, outcome, result);
+        World.Observer.CommandAttemptEnded?.Invoke(this, outcome, result);
         onCompleted(this, outcome, result);
     }
 }

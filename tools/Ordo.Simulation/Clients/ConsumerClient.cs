@@ -9,8 +9,8 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
     : TopicReaderClient(world, number, topic)
 {
     private readonly string _consumerName = $"reader-{number}";
-    private TopicCursor _lastSentCursor;
-    private TopicCursor _lastAcknowledgedCursor;
+    private TopicCursor _lastCommitSentCursor;
+    private TopicCursor _lastCommitAcknowledgedCursor;
     private bool _isTopicCreated;
 
     protected override void SendNextRequest()
@@ -35,7 +35,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
                 {
                     var description = topics.Find(TopicName);
                     return () =>
-                        ResumeFromStoredCursor(
+                        CheckAndResumeFromStoredCursor(
                             new TopicCursor(
                                 description?.Id ?? 0,
                                 description?.NextOffsetByConsumer.GetValueOrDefault(_consumerName) ?? 0
@@ -53,25 +53,25 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
 
     protected override void HandleMessages(TopicPage page)
     {
-        Cursor = page.NextCursor;
+        NextReadCursor = page.NextCursor;
         if (!Random.NextBool(0.3))
         {
             ScheduleNextRequest();
             return;
         }
 
-        var cursor = Cursor;
-        _lastSentCursor = GetLaterCursor(_lastSentCursor, cursor);
+        var cursor = NextReadCursor;
+        _lastCommitSentCursor = GetLaterCursor(_lastCommitSentCursor, cursor);
         SendCommand(
             PickHost(),
             new SetConsumerOffsetCommand(TopicName, _consumerName, cursor.NextOffset, TopicId: cursor.TopicId),
             sessionRequestId: null,
             (_, outcome, result) =>
             {
-                _lastAcknowledgedCursor =
+                _lastCommitAcknowledgedCursor =
                     outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok
-                        ? GetLaterCursor(_lastAcknowledgedCursor, cursor)
-                        : _lastAcknowledgedCursor;
+                        ? GetLaterCursor(_lastCommitAcknowledgedCursor, cursor)
+                        : _lastCommitAcknowledgedCursor;
                 ScheduleNextRequest();
             }
         );
@@ -87,23 +87,24 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
     /// <summary>
     /// The place that is kept is one that was confirmed, of this very topic and not of an earlier one of its name.
     /// </summary>
-    private void ResumeFromStoredCursor(TopicCursor stored)
+    private void CheckAndResumeFromStoredCursor(TopicCursor stored)
     {
         if (
             (
-                stored.TopicId == _lastAcknowledgedCursor.TopicId
-                && stored.NextOffset < _lastAcknowledgedCursor.NextOffset
+                stored.TopicId == _lastCommitAcknowledgedCursor.TopicId
+                && stored.NextOffset < _lastCommitAcknowledgedCursor.NextOffset
             )
-            || stored.NextOffset > (stored.TopicId == _lastSentCursor.TopicId ? _lastSentCursor.NextOffset : 0)
+            || stored.NextOffset
+                > (stored.TopicId == _lastCommitSentCursor.TopicId ? _lastCommitSentCursor.NextOffset : 0)
         )
         {
             throw new InvariantViolationException(
                 nameof(ConsumerClient),
-                $"{_consumerName} of {TopicName} confirmed {_lastAcknowledgedCursor}, sent {_lastSentCursor} last, and is to go on from {stored}"
+                $"{_consumerName} of {TopicName} confirmed {_lastCommitAcknowledgedCursor}, sent {_lastCommitSentCursor} last, and is to go on from {stored}"
             );
         }
 
-        Cursor = stored with { NextOffset = Math.Max(stored.NextOffset, 1) };
+        NextReadCursor = stored with { NextOffset = Math.Max(stored.NextOffset, 1) };
         ScheduleNextRequest();
     }
 }

@@ -44,11 +44,11 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 SendWithoutRetry(
                     new VoidNumberCommand(RegisterName, text, "paid elsewhere"),
                     _ => { },
-                    continuation: () => IssueNumbers(command, startPosition: 0)
+                    continuation: () => IssueNumbersWithRetries(command, startPosition: 0)
                 );
                 break;
             case 2 when _issuedNumbers.Count > 0:
-                IssueNumbers(
+                IssueNumbersWithRetries(
                     _issuedNumbers[Random.Next(_issuedNumbers.Count)].Command with
                     {
                         DocumentDate = GetLocalDate(),
@@ -57,7 +57,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 );
                 break;
             case 3:
-                ArchiveNumbers();
+                ReadAndArchiveNumbers();
                 break;
             case 4 when Random.NextBool(0.2):
                 SendWithoutRetry(
@@ -68,7 +68,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 );
                 break;
             default:
-                IssueNumbers(
+                IssueNumbersWithRetries(
                     new IssueNumbersCommand(
                         RegisterName,
                         GetLocalDate(),
@@ -91,14 +91,17 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     /// </summary>
     /// <param name="startPosition">What was answered to anybody when the first attempt began; 0 when an earlier request has got
     /// the numbers.</param>
-    private void IssueNumbers(IssueNumbersCommand command, ulong startPosition)
+    private void IssueNumbersWithRetries(IssueNumbersCommand command, ulong startPosition)
     {
         SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome != AttemptOutcome.Completed)
             {
                 RetryLater(() =>
-                    IssueNumbers(IsStopping ? command : command with { DocumentDate = GetLocalDate() }, startPosition)
+                    IssueNumbersWithRetries(
+                        IsStopping ? command : command with { DocumentDate = GetLocalDate() },
+                        startPosition
+                    )
                 );
                 return;
             }
@@ -126,7 +129,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     /// Writes down what a member has, and only then has it removed; whatever goes wrong on the way, there will be
     /// another archive.
     /// </summary>
-    private void ArchiveNumbers() =>
+    private void ReadAndArchiveNumbers() =>
         new StateReadAttempt(
             World,
             PickHost(),
@@ -154,11 +157,11 @@ internal sealed class DocumentNumberingClient : SimulatedClient
             },
             ScheduleNextRequest,
             isLocal: Random.NextBool(0.5)
-        ).Start(PickTimeout());
+        ).Start(PickRequestTimeout());
 
     private void SendArchiveCommand(ArchiveNumbersCommand archive)
     {
-        if (archive.MaxLogPosition == 0)
+        if (archive.ArchivedUpToLogPosition == 0)
         {
             ScheduleNextRequest(); // That member has no register yet.
             return;

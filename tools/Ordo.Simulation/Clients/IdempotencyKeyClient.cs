@@ -20,7 +20,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
 
         public int AttemptsInFlight { get; set; }
 
-        public bool IsCompleted { get; set; }
+        public bool HasReceivedResult { get; set; }
 
         public bool MayHaveBeenApplied { get; set; }
     }
@@ -38,7 +38,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
             default:
                 var key = $"{ClientNumber}-{++_generatedKeyCount}";
                 StartRequest(
-                    ShouldPublish
+                    ShouldPublishThisTime
                         ? GeneratePublishCommand(key: key)
                         : new NextIdsCommand(PickSequenceName(), PickIdCount(), IdempotencyKey: key)
                 );
@@ -72,12 +72,12 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         if (outcome == AttemptOutcome.Completed && !isQuotaExceeded)
         {
             CheckResponse(request.Command, request.AcknowledgedPositionAtStart, result);
-            if (!request.IsCompleted)
+            if (!request.HasReceivedResult)
             {
                 _completedCommands.Add(request.Command);
             }
 
-            request.IsCompleted = true;
+            request.HasReceivedResult = true;
         }
 
         if (request.AttemptsInFlight > 0)
@@ -85,7 +85,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
             return;
         }
 
-        if (request.IsCompleted)
+        if (request.HasReceivedResult)
         {
             ScheduleNextRequest();
         }
@@ -103,7 +103,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     {
         if (!request.MayHaveBeenApplied)
         {
-            var (name, key) = ExactlyOnceChecker.GetIdempotencyKey(request.Command)!.Value;
+            var (name, key) = ExactlyOnceChecker.GetScopedIdempotencyKey(request.Command)!.Value;
             World.AddFinalCheck(() => World.Checkers.ExactlyOnceChecker.CheckNeverApplied(name, key));
         }
 
@@ -112,7 +112,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
 
     private void CheckResponse(Command command, ulong startPosition, in CommandResult result)
     {
-        var (name, key) = ExactlyOnceChecker.GetIdempotencyKey(command)!.Value;
+        var (name, key) = ExactlyOnceChecker.GetScopedIdempotencyKey(command)!.Value;
         if (result.Status != CommandStatus.Ok)
         {
             throw new InvariantViolationException(

@@ -21,7 +21,9 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
         }
         else
         {
-            SendGeneratedRequest(generator.NextRequest(World.Checkers.SnapshotEquivalenceChecker!.NeverReloadedState));
+            SendGeneratedRequest(
+                generator.GenerateNextRequest(World.Checkers.SnapshotEquivalenceChecker!.NeverReloadedState)
+            );
         }
     }
 
@@ -32,7 +34,7 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
             request.SessionRequestId,
             (_, _, result) =>
             {
-                generator.OnResult(request.Command, result);
+                generator.RecordOpenedSession(request.Command, result);
                 World.Counters.RequestsFenced += result.Status == CommandStatus.FencedAfterRestore ? 1 : 0;
                 ScheduleNextRequest();
             },
@@ -47,6 +49,8 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
             return ScheduleNextRequest;
         }
 
-        new StateReadAttempt(World, PickHost(), Run, onFailed: ScheduleNextRequest, isLocal).Start(PickTimeout());
+        new StateReadAttempt(World, PickHost(), Run, onFailed: ScheduleNextRequest, isLocal).Start(
+            PickRequestTimeout()
+        );
     }
 }

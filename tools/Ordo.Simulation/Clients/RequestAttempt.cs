@@ -38,7 +38,7 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     public void Start(TimeSpan timeout)
     {
         World.EventQueue.ScheduleAfter(World.PickClientNetworkDelay(), () => SubmitToMember(timeout));
-        World.EventQueue.ScheduleAfter(timeout + TimeoutGracePeriod, () => Complete(OnTimedOut));
+        World.EventQueue.ScheduleAfter(timeout + TimeoutGracePeriod, () => CompleteOnce(OnTimedOut));
     }
 
     /// <summary>The member's process ended before it answered.</summary>
@@ -55,18 +55,18 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
 
     /// <summary>Ends the attempt when the answer has come back to the client, unless it has ended by then.</summary>
     protected void CompleteAfterNetworkDelay(Action onCompleted) =>
-        World.EventQueue.ScheduleAfter(World.PickClientNetworkDelay(), () => Complete(onCompleted));
+        World.EventQueue.ScheduleAfter(World.PickClientNetworkDelay(), () => CompleteOnce(onCompleted));
 
     private void SubmitToMember(TimeSpan timeout)
     {
         if (
             TargetHost.SupportedFeatureLevel >= RequiredFeatureLevel
-            && TargetHost.RunningProcess is { Member: { } member } process
+            && TargetHost.ProcessWithStartedMember is { Member: { } member } process
         )
         {
             _targetProcess = process;
             TargetIncarnation = member.Incarnation;
-            process.SubmitRequest(this, CreateMemberInput(process.Now + timeout));
+            process.SubmitRequest(this, CreateMemberInput(process.LocalMonotonicNow + timeout));
         }
         else
         {
@@ -74,7 +74,7 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
         }
     }
 
-    private void Complete(Action onCompleted)
+    private void CompleteOnce(Action onCompleted)
     {
         if (!_isCompleted)
         {

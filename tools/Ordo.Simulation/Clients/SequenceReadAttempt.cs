@@ -11,7 +11,7 @@ internal sealed class SequenceReadAttempt(
     string name,
     bool isLocal,
     Action onCompleted
-) : RequestAttempt(world, target), IReadCallback
+) : RequestAttempt(world, target), IStateReadCallback
 {
     private readonly bool _isDuringLeaderFault = world.FaultScheduler.IsFaultyLeader(target.MemberId);
 
@@ -21,13 +21,13 @@ internal sealed class SequenceReadAttempt(
         long? last = state.Sequences.TryGet(name, out var info) ? info.LastId : null;
         if (isLocal)
         {
-            World.Checkers.ReadValueChecker.CheckLocalRead(
+            World.Checkers.ReadValueChecker.CheckLocalReadIsMonotonic(
                 $"M{TargetHost.MemberId} boot {TargetIncarnation}",
                 position
             ); // Now: answers may overtake each other on their way.
         }
 
-        CompleteAfterNetworkDelay(() => CheckResult(position, last));
+        CompleteAfterNetworkDelay(() => CheckAndReportResult(position, last));
     }
 
     public void OnFailed(in Failure failure) => CompleteAfterNetworkDelay(() => ReportOutcome("failed"));
@@ -38,7 +38,7 @@ internal sealed class SequenceReadAttempt(
 
     protected override void OnTimedOut() => ReportOutcome("timed out");
 
-    private void CheckResult(ulong position, long? last)
+    private void CheckAndReportResult(ulong position, long? last)
     {
         World.Checkers.ReadValueChecker.CheckRead(name, position, last);
         if (!isLocal)
@@ -48,7 +48,7 @@ internal sealed class SequenceReadAttempt(
                 position,
                 $"a read of {name} at M{TargetHost.MemberId}"
             );
-            World.Counters.ReadsCompleted++;
+            World.Counters.LinearizableReadsSucceeded++;
             World.Counters.ReadsDuringLeaderFault += _isDuringLeaderFault ? 1 : 0;
             World.Counters.ReadsAfterLeaderFault +=
                 !_isDuringLeaderFault && World.FaultScheduler.WasRecentlyFaultyLeader(TargetHost.MemberId) ? 1 : 0;
@@ -59,7 +59,7 @@ internal sealed class SequenceReadAttempt(
 
     private void ReportOutcome(string description)
     {
-        World.Counters.LinearizableReads += isLocal ? 0 : 1;
+        World.Counters.LinearizableReadAttempts += isLocal ? 0 : 1;
         World.Counters.LocalReads += isLocal ? 1 : 0;
         World.Trace.WriteLine($"#{AttemptId} read of {name} at M{TargetHost.MemberId}, local {isLocal}: {description}");
         onCompleted();

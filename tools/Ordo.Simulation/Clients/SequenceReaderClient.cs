@@ -8,7 +8,7 @@ internal sealed class SequenceReaderClient(SimulationWorld world, int number) : 
     protected override void SendNextRequest()
     {
         var target =
-            World.FaultScheduler.LatestFaultTarget is { } faultTarget && Random.NextBool(0.6)
+            World.FaultScheduler.LatestFaultTargetId is { } faultTarget && Random.NextBool(0.6)
                 ? World.GetHost(faultTarget)
                 : PickHost();
         new SequenceReadAttempt(
@@ -17,6 +17,6 @@ internal sealed class SequenceReaderClient(SimulationWorld world, int number) : 
             PickSequenceName(),
             isLocal: Random.NextBool(0.2),
             ScheduleNextRequest
-        ).Start(PickTimeout());
+        ).Start(PickRequestTimeout());
     }
 }

@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed class SessionClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
-    private const int MaxInFlight = 3;
+    private const int MaxRequestsInFlight = 3;
 
     private readonly SortedDictionary<ulong, Request> _pendingRequests = [];
     private ulong _sessionId;
@@ -26,7 +26,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
         public int AttemptsInFlight { get; set; }
 
-        public bool IsCompleted { get; set; }
+        public bool HasReceivedResult { get; set; }
     }
 
     protected override void SendNextRequest()
@@ -41,7 +41,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         }
         else
         {
-            for (var remaining = Random.NextInRange(1, MaxInFlight); remaining > 0; remaining--)
+            for (var remaining = Random.NextInRange(1, MaxRequestsInFlight); remaining > 0; remaining--)
             {
                 StartRequest();
             }
@@ -119,7 +119,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             return;
         }
 
-        if (!request.IsCompleted)
+        if (!request.HasReceivedResult)
         {
             RetryLater(() => SendAttempt(request));
             return;
@@ -147,7 +147,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             );
         }
 
-        request.IsCompleted = true;
+        request.HasReceivedResult = true;
         if (result.Status == CommandStatus.MessageQuotaExceeded)
         {
             return; // It did nothing, and is not kept.
@@ -173,7 +173,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
 
     private Command PickCommand()
     {
-        if (ShouldPublish)
+        if (ShouldPublishThisTime)
         {
             return PickTopicCommand();
         }

@@ -27,11 +27,11 @@ internal abstract class SimulatedClient
     {
         World = world;
         ClientNumber = number;
-        Random = world.CreateRandom($"client {number}");
+        Random = world.CreateNamedRandom($"client {number}");
     }
 
     /// <summary>Whether the client has ended for good.</summary>
-    public bool IsDone { get; private set; }
+    public bool HasStopped { get; private set; }
 
     protected SimulationWorld World { get; }
 
@@ -43,7 +43,7 @@ internal abstract class SimulatedClient
     protected bool IsStopping => World.EventQueue.Now >= World.ClientsStopAt;
 
     /// <summary>Whether to publish this time: only once somebody has used a topic, which not all seeds do.</summary>
-    protected bool ShouldPublish =>
+    protected bool ShouldPublishThisTime =>
         World.Checkers.FeatureLevelChecker.CurrentLevel > FeatureLevel.Initial && Random.NextBool(0.3);
 
     /// <summary>Begins.</summary>
@@ -57,7 +57,7 @@ internal abstract class SimulatedClient
     {
         if (IsStopping)
         {
-            IsDone = true;
+            HasStopped = true;
             return;
         }
 
@@ -78,7 +78,7 @@ internal abstract class SimulatedClient
         return Random.Next(10) switch
         {
             < 5 => hosts[ClientNumber % hosts.Count],
-            < 7 when World.FaultScheduler.LatestFaultTarget is { } faultTarget => World.GetHost(faultTarget),
+            < 7 when World.FaultScheduler.LatestFaultTargetId is { } faultTarget => World.GetHost(faultTarget),
             _ => hosts[Random.Next(hosts.Count)],
         };
     }
@@ -115,7 +115,7 @@ internal abstract class SimulatedClient
             _ => new TopicRetention(MaxMessages: 100, MaxAgeMs: Random.NextInRange(100, 10_000)),
         };
 
-    protected TimeSpan PickTimeout() =>
+    protected TimeSpan PickRequestTimeout() =>
         TimeSpan.FromMilliseconds(Random.NextBool(0.1) ? Random.NextInRange(1, 50) : Random.NextInRange(500, 5000));
 
     protected void SendCommand(
@@ -124,5 +124,8 @@ internal abstract class SimulatedClient
         SessionRequestId? sessionRequestId,
         Action<CommandAttempt, AttemptOutcome, CommandResult> onCompleted,
         Principal principal = default
-    ) => new CommandAttempt(World, target, command, sessionRequestId, onCompleted, principal).Start(PickTimeout());
+    ) =>
+        new CommandAttempt(World, target, command, sessionRequestId, onCompleted, principal).Start(
+            PickRequestTimeout()
+        );
 }

@@ -13,11 +13,11 @@ internal sealed class StateReadAttempt(
     Func<OrdoState, Action> read,
     Action onFailed,
     bool isLocal = true
-) : RequestAttempt(world, target), IReadCallback
+) : RequestAttempt(world, target), IStateReadCallback
 {
     public void OnReadReady(OrdoState state)
     {
-        World.Counters.TopicReads++;
+        World.Counters.StateReadsServed++;
         CompleteAfterNetworkDelay(read(state));
     }
 

@@ -6,16 +6,16 @@ namespace Ordo.Simulation;
 internal abstract class TopicReaderClient(SimulationWorld world, int number, string topic)
     : SimulatedClient(world, number)
 {
-    private SimulatedHost? _host;
+    private SimulatedHost? _currentReadHost;
 
     protected string TopicName { get; } = topic;
 
     /// <summary>What it reads next.</summary>
-    protected TopicCursor Cursor { get; set; } = new(0, 1);
+    protected TopicCursor NextReadCursor { get; set; } = new(0, 1);
 
     protected override void SendNextRequest()
     {
-        var (from, limit) = (Cursor, (int)Random.NextInRange(1, 40));
+        var (from, limit) = (NextReadCursor, (int)Random.NextInRange(1, 40));
         ReadTopicTable(topics =>
         {
             var page = topics.ReadPage(TopicName, from, limit);
@@ -25,27 +25,31 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
 
     /// <summary>Reads at the member that it follows.</summary>
     protected void ReadTopicTable(Func<TopicTable, Action> read, bool isLocal = true) =>
-        new StateReadAttempt(World, _host ??= PickHost(), state => read(state.Topics), SwitchHost, isLocal).Start(
-            PickTimeout()
-        );
+        new StateReadAttempt(
+            World,
+            _currentReadHost ??= PickHost(),
+            state => read(state.Topics),
+            SwitchHostAndContinue,
+            isLocal
+        ).Start(PickRequestTimeout());
 
     /// <summary>Messages came.</summary>
     protected abstract void HandleMessages(TopicPage page);
 
     /// <summary>The log position at which a topic was created, or 0.</summary>
     protected ulong GetTopicCreationPosition(ulong topicId) =>
-        World.Checkers.TopicOffsetChecker.GetCreationPosition(topicId);
+        World.Checkers.TopicOffsetChecker.GetTopicCreationPosition(topicId);
 
     /// <summary>Messages were let go before they were read.</summary>
     protected virtual void HandleOffsetOutOfRange(TopicPage page)
     {
-        Cursor = page.NextCursor;
+        NextReadCursor = page.NextCursor;
         ScheduleNextRequest();
     }
 
-    private void SwitchHost()
+    private void SwitchHostAndContinue()
     {
-        _host = null;
+        _currentReadHost = null;
         ScheduleNextRequest();
     }
 
@@ -55,7 +59,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
         page = page is { CursorError: CursorError.BeyondEnd } ? null : page;
         if (page is { Kind: TopicPageKind.Messages })
         {
-            World.Counters.MessagesRead += page.Messages.Count;
+            World.Counters.TopicMessagesRead += page.Messages.Count;
             World.Checkers.TopicReadChecker.CheckPage(from, page);
             HandleMessages(page);
         }
@@ -70,7 +74,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
         }
         else if (page is not null || Random.NextBool(0.05))
         {
-            SwitchHost(); // The topic is not there yet, or still an earlier one of its name: the member is behind.
+            SwitchHostAndContinue(); // The topic is not there yet, or still an earlier one of its name: the member is behind.
         }
         else
         {

@@ -17,22 +17,22 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
     private ulong _stateHash;
 
     /// <summary>What a message makes of the object.</summary>
-    public static ulong ApplyMessage(ulong state, string message) =>
+    public static ulong ApplyMessageToStateHash(ulong state, string message) =>
         message[0] == '!' ? state : Hash64.Compute(Encoding.ASCII.GetBytes(message), state);
 
     protected override void HandleMessages(TopicPage page)
     {
         foreach (var message in page.Messages)
         {
-            var text = TopicOffsetChecker.DecodeText(message.Data);
-            if (text[0] == '!' && !message.IsSkipped)
+            var text = TopicOffsetChecker.DecodeMessageText(message.Data);
+            if (text[0] == '!' && !message.IsSkippedByReplicas)
             {
                 SendWithoutRetry(new SkipMessageCommand(TopicName, message.Offset, page.TopicId), ScheduleNextRequest);
                 return;
             }
 
-            _stateHash = ApplyMessage(_stateHash, text);
-            Cursor = new TopicCursor(page.TopicId, message.Offset + 1);
+            _stateHash = ApplyMessageToStateHash(_stateHash, text);
+            NextReadCursor = new TopicCursor(page.TopicId, message.Offset + 1);
             World.Checkers.ReplicaStateChecker.CheckStateHash(page.TopicId, message.Offset, _stateHash);
         }
 
@@ -42,7 +42,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         }
         else if (Random.NextBool(0.03))
         {
-            LoadCheckpoint();
+            FetchAndRestoreCheckpoint();
         }
         else
         {
@@ -50,7 +50,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         }
     }
 
-    protected override void HandleOffsetOutOfRange(TopicPage page) => LoadCheckpoint();
+    protected override void HandleOffsetOutOfRange(TopicPage page) => FetchAndRestoreCheckpoint();
 
     /// <summary>Brings its parts one by one; whatever goes wrong, there will be another checkpoint.</summary>
     private void SaveCheckpoint(ulong uploadId, int part)
@@ -67,7 +67,13 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has
         // seen.
         SendWithoutRetry(
-            new SealCheckpointCommand(TopicName, uploadId, CheckpointPartCount, Cursor.NextOffset - 1, Cursor.TopicId),
+            new SealCheckpointCommand(
+                TopicName,
+                uploadId,
+                CheckpointPartCount,
+                NextReadCursor.NextOffset - 1,
+                NextReadCursor.TopicId
+            ),
             () =>
             {
                 World.Counters.CheckpointsSaved++;
@@ -89,7 +95,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             }
         });
 
-    private void LoadCheckpoint() =>
+    private void FetchAndRestoreCheckpoint() =>
         ReadTopicTable(topics =>
         {
             var checkpoint = topics.FindCheckpoint(TopicName);
@@ -98,12 +104,16 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
 
     private void RestoreFromCheckpoint(TopicCheckpoint? checkpoint)
     {
-        (_stateHash, Cursor) = (0, new TopicCursor(0, 1));
+        (_stateHash, NextReadCursor) = (0, new TopicCursor(0, 1));
         if (checkpoint is not null)
         {
             _stateHash = BitConverter.ToUInt64([.. checkpoint.Parts.SelectMany(part => part.ToArray())]);
-            Cursor = new TopicCursor(checkpoint.TopicId, checkpoint.Offset + 1);
-            World.Checkers.ReplicaStateChecker.CheckStateHash(checkpoint.TopicId, checkpoint.Offset, _stateHash);
+            NextReadCursor = new TopicCursor(checkpoint.TopicId, checkpoint.LastCoveredOffset + 1);
+            World.Checkers.ReplicaStateChecker.CheckStateHash(
+                checkpoint.TopicId,
+                checkpoint.LastCoveredOffset,
+                _stateHash
+            );
             World.Counters.CheckpointsLoaded++;
         }
 

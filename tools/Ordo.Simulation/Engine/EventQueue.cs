@@ -17,7 +17,7 @@ public sealed class EventQueue
     /// <summary>
     /// How many events have run: a second name for a place in a run, exact where several share an instant.
     /// </summary>
-    public long ExecutedCount { get; private set; }
+    public long ExecutedEventCount { get; private set; }
 
     /// <summary>Lets something happen at an instant; at once when that has passed.</summary>
     public void ScheduleAt(Instant dueAt, Action action) =>
@@ -41,7 +41,7 @@ public sealed class EventQueue
         }
 
         Now = new Instant(due.Microseconds);
-        ExecutedCount++;
+        ExecutedEventCount++;
         _pendingEvents.Dequeue()();
         return true;
     }

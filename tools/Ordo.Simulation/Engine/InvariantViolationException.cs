@@ -11,7 +11,7 @@ public sealed class InvariantViolationException(string checker, string descripti
     public string Description { get; } = description;
 
     /// <summary>What was broken while something happened; null when nothing was.</summary>
-    public static InvariantViolationException? RunAndCatch(Action action)
+    public static InvariantViolationException? RunAndCaptureViolation(Action action)
     {
         try
         {

@@ -18,14 +18,14 @@ internal static class ClockFaults
 
     private static Action? InjectProcessPause(FaultContext context, SimulatedHost? host)
     {
-        if (host?.RunningProcess is not { IsPaused: false } process)
+        if (host?.ProcessWithStartedMember is not { IsPaused: false } process)
         {
             return null;
         }
 
         context.SetTargetHost(host, asLeader: true);
         process.Pause();
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return process.Resume;
     }
 
@@ -39,7 +39,7 @@ internal static class ClockFaults
 
         context.SetTargetHost(host, asLeader: true);
         host.Clock.SetDrift(context.World.EventQueue.Now, context.Random.NextInRange(-200_000, 200_000));
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return () => host.Clock.SetDrift(context.World.EventQueue.Now, 0);
     }
 
@@ -70,7 +70,7 @@ internal static class ClockFaults
             host.StartProcessAfter(context.PickDuration(5, 500));
         }
 
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return FaultContext.NoOpHealAction;
     }
 

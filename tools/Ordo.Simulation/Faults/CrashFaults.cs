@@ -9,20 +9,20 @@ internal static class CrashFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("leader killed", context => InjectCrash(context, context.LeaderHost, losePower: false)),
-        new("leader power loss", context => InjectCrash(context, context.LeaderHost, losePower: true)),
-        new("member killed", context => InjectCrash(context, context.RandomRunningHost, losePower: false)),
-        new("member power loss", context => InjectCrash(context, context.RandomRunningHost, losePower: true)),
+        new("leader killed", context => InjectCrashAndRestart(context, context.LeaderHost, losePower: false)),
+        new("leader power loss", context => InjectCrashAndRestart(context, context.LeaderHost, losePower: true)),
+        new("member killed", context => InjectCrashAndRestart(context, context.RandomRunningHost, losePower: false)),
+        new("member power loss", context => InjectCrashAndRestart(context, context.RandomRunningHost, losePower: true)),
         new("all power loss", LosePowerOnAllHosts),
         new("power loss before a flush", LosePowerBeforeFlush),
         new("power loss during disk I/O", LosePowerDuringDiskOperation),
         new("crash after snapshot install", CrashAfterSnapshotInstall),
-        new("graceful stop", StopGracefully),
+        new("graceful stop", StopGracefullyAndRestart),
         new("directory emptied", MountEmptyDirectory),
         new("directory rolled back", RollBackDirectory),
     ];
 
-    private static Action? InjectCrash(FaultContext context, SimulatedHost? host, bool losePower)
+    private static Action? InjectCrashAndRestart(FaultContext context, SimulatedHost? host, bool losePower)
     {
         if (host is null)
         {
@@ -32,7 +32,7 @@ internal static class CrashFaults
         context.SetTargetHost(host);
         CrashHost(host, losePower);
         host.StartProcessAfter(context.PickDuration(2, 4000));
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return FaultContext.NoOpHealAction;
     }
 
@@ -57,7 +57,7 @@ internal static class CrashFaults
             host.StartProcessAfter(context.PickDuration(5, 1500));
         }
 
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return FaultContext.NoOpHealAction;
     }
 
@@ -109,7 +109,7 @@ internal static class CrashFaults
             context.SetTargetHost(process.Host);
             CrashHost(process.Host, losePower);
             process.Host.StartProcessAfter(context.PickDuration(2, 1500));
-            context.RecordFault();
+            context.RecordFaultOccurred();
         }
     }
 
@@ -125,21 +125,21 @@ internal static class CrashFaults
 
         context.SetTargetHost(host);
         host.LosesPowerOnDiskError = true;
-        host.OnPowerFailed = context.RecordFault;
-        host.Disk.InjectPermanentFailure(context.Random.Next(40));
+        host.PowerFailureCallback = context.RecordFaultOccurred;
+        host.Disk.InjectFailureUntilRestart(context.Random.Next(40));
         return () =>
         {
             if (host.LosesPowerOnDiskError)
             {
                 host.LosesPowerOnDiskError = false;
-                host.Disk.InjectPermanentFailure(long.MaxValue);
+                host.Disk.InjectFailureUntilRestart(long.MaxValue);
             }
         };
     }
 
-    private static Action? StopGracefully(FaultContext context)
+    private static Action? StopGracefullyAndRestart(FaultContext context)
     {
-        if (context.LeaderOrRandomHost is not { RunningProcess: { } process } host)
+        if (context.LeaderOrRandomHost is not { ProcessWithStartedMember: { } process } host)
         {
             return null;
         }
@@ -148,11 +148,11 @@ internal static class CrashFaults
         process.TransferLeadership();
         context.World.EventQueue.ScheduleAfter(context.PickDuration(1, 300), () =>
         {
-            if (!process.HasEnded && (host.IsDiskHung || process.StopGracefully()))
+            if (!process.HasEnded && (host.IsDiskHung || process.StopMemberAndDrainLog()))
             {
                 host.KillProcess();
                 host.StartProcessAfter(context.PickDuration(5, 2000));
-                context.RecordFault();
+                context.RecordFaultOccurred();
             }
         });
         return FaultContext.NoOpHealAction;
@@ -168,7 +168,7 @@ internal static class CrashFaults
             hosts.Count < 3
             || context.World.MembershipFaults.ActiveFaultCount > 0
             || context.RandomRunningHost is not { } host
-            || hosts.Any(other => other.HasSwappedDataDirectory || other.RunningProcess is null)
+            || hosts.Any(other => other.HasSwappedDataDirectory || other.ProcessWithStartedMember is null)
         )
         {
             return null;
@@ -185,15 +185,15 @@ internal static class CrashFaults
         }
 
         context.SetTargetHost(host);
-        host.SwapDataDirectory(rolledBackCopy: null);
+        host.KillProcessAndSwapDirectory(rolledBackCopy: null);
         host.StartProcessAfter(context.PickDuration(5, 500));
-        context.RecordFault();
-        return () => RestoreOriginalDirectory(context, host);
+        context.RecordFaultOccurred();
+        return () => RestoreOriginalDirectoryAndRestart(context, host);
     }
 
-    private static void RestoreOriginalDirectory(FaultContext context, SimulatedHost host)
+    private static void RestoreOriginalDirectoryAndRestart(FaultContext context, SimulatedHost host)
     {
-        host.RestoreOriginalDirectory();
+        host.KillProcessAndRestoreDirectory();
         host.StartProcessAfter(context.PickDuration(5, 500));
     }
 
@@ -207,13 +207,14 @@ internal static class CrashFaults
         if (
             context.World.Hosts.Count < 3
             || context.World.MembershipFaults.ActiveFaultCount > 0
-            || context.LeaderOrRandomHost is not { HasSwappedDataDirectory: false, RunningProcess: { } process } host
+            || context.LeaderOrRandomHost
+                is not { HasSwappedDataDirectory: false, ProcessWithStartedMember: { } process } host
         )
         {
             return null;
         }
 
-        var newest = GetNewestLogRecordInDiskCopy(process);
+        var newest = GetDiskCopyRecordUpperBound(process);
         if (context.Random.NextBool(0.5))
         {
             host.KillProcess();
@@ -232,9 +233,9 @@ internal static class CrashFaults
             )
             {
                 context.SetTargetHost(host);
-                host.SwapDataDirectory(copy);
+                host.KillProcessAndSwapDirectory(copy);
                 host.StartProcessAfter(context.PickDuration(5, 500));
-                context.RecordFault();
+                context.RecordFaultOccurred();
                 context.World.EventQueue.ScheduleAfter(context.PickDuration(500, 4000), () =>
                     UndoRollback(context, host, copy)
                 );
@@ -246,7 +247,7 @@ internal static class CrashFaults
     /// <summary>
     /// How far a copy of the directory goes that is made now: one record may be under way, and one may seal it.
     /// </summary>
-    public static IncarnationRecord GetNewestLogRecordInDiskCopy(MemberProcess process) =>
+    public static IncarnationRecord GetDiskCopyRecordUpperBound(MemberProcess process) =>
         new(process.Member!.Incarnation, process.Member.FlushedRecordNumber + 2);
 
     /// <summary>Whether everybody else has the own directory, and remembers what came after such a copy.</summary>
@@ -256,14 +257,14 @@ internal static class CrashFaults
         );
 
     private static bool PeerHasSeenNewerLogRecord(SimulatedHost host, MemberId member, IncarnationRecord record) =>
-        host.RunningProcess?.GetPeerIncarnationRecord(member) is { } last
+        host.ProcessWithStartedMember?.GetFlushedPeerIncarnationRecord(member) is { } last
         && (last.Incarnation, last.RecordNumber).CompareTo((record.Incarnation, record.RecordNumber)) > 0;
 
     private static void UndoRollback(FaultContext context, SimulatedHost host, MemoryDisk copy)
     {
         if (host.Disk == copy)
         {
-            RestoreOriginalDirectory(context, host);
+            RestoreOriginalDirectoryAndRestart(context, host);
         }
     }
 }

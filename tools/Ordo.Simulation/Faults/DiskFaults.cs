@@ -33,7 +33,7 @@ internal static class DiskFaults
 
         context.SetTargetHost(host);
         host.DiskLatencyFactor = context.Random.NextBool(0.5) ? 10 : 200;
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return () => host.DiskLatencyFactor = 1;
     }
 
@@ -47,7 +47,7 @@ internal static class DiskFaults
 
         context.SetTargetHost(host);
         host.IsDiskHung = true;
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return () => host.IsDiskHung = false;
     }
 
@@ -62,7 +62,7 @@ internal static class DiskFaults
             target = process.Host;
             target.IsDiskHung = true;
             context.SetTargetHost(target);
-            context.RecordFault();
+            context.RecordFaultOccurred();
         }
 
         observer.BecameLeader += OnBecameLeader;
@@ -86,7 +86,7 @@ internal static class DiskFaults
 
         context.SetTargetHost(host);
         host.IsDiskErrorInjected = true;
-        host.OnDiskFailed = context.RecordFault;
+        host.DiskFailureCallback = context.RecordFaultOccurred;
         inject(host);
         return FaultContext.NoOpHealAction;
     }
@@ -102,7 +102,7 @@ internal static class DiskFaults
         var used = host.Disk.CapacityBytes - host.Disk.FreeBytes;
         host.Disk.CapacityBytes =
             used + context.Random.Next(context.World.Profile.SegmentBytes * (context.Random.NextBool(0.3) ? 2 : 1) / 2);
-        context.RecordFault();
+        context.RecordFaultOccurred();
         var disk = host.Disk;
         return () => disk.CapacityBytes = long.MaxValue;
     }

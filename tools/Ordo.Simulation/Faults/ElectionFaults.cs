@@ -7,14 +7,14 @@ namespace Ordo.Simulation;
 internal static class ElectionFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
-    [new("crash after a vote", CrashAfterVote), new("new leaders crash", CrashNewLeaders)];
+    [new("crash after a vote", CrashVoterAfterVote), new("new leaders crash", CrashNewLeaders)];
 
     /// <summary>
     /// Two members do not hear each other and there is an election. Whoever votes crashes and is back within the same
     /// election, and whom it voted for is cut off: the other candidate comes with the same term to a voter that must
     /// remember its vote.
     /// </summary>
-    private static Action? CrashAfterVote(FaultContext context)
+    private static Action? CrashVoterAfterVote(FaultContext context)
     {
         var (observer, network, hosts) = (context.World.Observer, context.World.Network, context.World.Hosts);
         if (hosts.Count < 3 || context.LeaderHost is not { } leader)
@@ -32,7 +32,7 @@ internal static class ElectionFaults
         var hasEnded = false;
         cutLinks.ForEach(link => link.Cut(buffersMessages: false));
         void OnVote(MemberProcess voter, MemberId candidate) =>
-            context.World.EventQueue.ScheduleAfter(2 * network.Profile.MaxDelay, () =>
+            context.World.EventQueue.ScheduleAfter(2 * network.CurrentProfile.MaxDelay, () =>
             {
                 if (hasEnded)
                 {
@@ -62,7 +62,7 @@ internal static class ElectionFaults
         {
             CrashFaults.CrashHost(voter.Host, losePower: context.Random.NextBool(0.5));
             voter.Host.StartProcessAfter(context.Random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)));
-            context.RecordFault();
+            context.RecordFaultOccurred();
         }
     }
 
@@ -142,7 +142,7 @@ internal static class ElectionFaults
                 context.SetTargetHost(process.Host);
                 CrashFaults.CrashHost(process.Host, losePower);
                 process.Host.StartProcessAfter(context.PickDuration(5, 1200));
-                context.RecordFault();
+                context.RecordFaultOccurred();
             }
         });
 }

@@ -18,12 +18,12 @@ internal sealed class FaultContext(SimulationWorld world, SeededRandom random, F
     /// <summary>The host of the member that leads in the highest term; null when none does.</summary>
     public SimulatedHost? LeaderHost =>
         World
-            .Hosts.Where(host => host.RunningProcess?.Member is { Raft.Role: RaftRole.Leader })
-            .MaxBy(host => host.RunningProcess!.Member!.Raft.Term.Value);
+            .Hosts.Where(host => host.ProcessWithStartedMember?.Member is { Raft.Role: RaftRole.Leader })
+            .MaxBy(host => host.ProcessWithStartedMember!.Member!.Raft.Term.Value);
 
     /// <summary>Some host whose member runs.</summary>
     public SimulatedHost? RandomRunningHost =>
-        PickHost([.. World.Hosts.Where(host => host.RunningProcess is not null)]);
+        PickHost([.. World.Hosts.Where(host => host.ProcessWithStartedMember is not null)]);
 
     /// <summary>The leader rather than another.</summary>
     public SimulatedHost? LeaderOrRandomHost =>
@@ -43,7 +43,7 @@ internal sealed class FaultContext(SimulationWorld world, SeededRandom random, F
         World.FaultScheduler.SetFaultTarget(host.MemberId, asLeader && host == LeaderHost);
 
     /// <summary>A fault that waits for its moment has come on.</summary>
-    public void RecordFault() => World.FaultScheduler.RecordFault(kind);
+    public void RecordFaultOccurred() => World.FaultScheduler.RecordFaultOccurred(kind);
 
     private SimulatedHost? PickHost(IReadOnlyList<SimulatedHost> hosts) =>
         hosts.Count == 0 ? null : hosts[Random.Next(hosts.Count)];

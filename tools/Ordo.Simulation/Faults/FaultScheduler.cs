@@ -20,11 +20,11 @@ internal sealed class FaultScheduler(SimulationWorld world)
         "leader power loss",
     ];
 
-    private static readonly TimeSpan FallbackWindow = TimeSpan.FromSeconds(18);
+    private static readonly TimeSpan FallbackInjectionWindow = TimeSpan.FromSeconds(18);
     private static readonly TimeSpan InjectionRetryDelay = TimeSpan.FromMilliseconds(70);
-    private static readonly TimeSpan PostFaultWindow = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RecentLeaderFaultWindow = TimeSpan.FromSeconds(2);
 
-    private readonly SeededRandom _random = world.CreateRandom("faults");
+    private readonly SeededRandom _random = world.CreateNamedRandom("faults");
     private readonly List<Action> _healActions = [];
     private readonly Dictionary<MemberId, (Instant From, Instant To)> _leaderFaultIntervals = [];
     private readonly Dictionary<string, long> _countsByKind = [];
@@ -34,7 +34,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
     public IReadOnlyDictionary<string, long> CountsByKind => _countsByKind;
 
     /// <summary>The member on which the newest fault is; clients prefer it.</summary>
-    public MemberId? LatestFaultTarget { get; private set; }
+    public MemberId? LatestFaultTargetId { get; private set; }
 
     /// <summary>Whether no new fault comes any more.</summary>
     public bool HasFaultPhaseEnded => world.EventQueue.Now >= _faultPhaseEndsAt;
@@ -66,7 +66,11 @@ internal sealed class FaultScheduler(SimulationWorld world)
         {
             var kind = FaultKind.FromName(FallbackFaultKindNames[index % FallbackFaultKindNames.Length]);
             world.EventQueue.ScheduleAt(
-                until + ((index * FallbackWindow / (2 * FallbackFaultKindNames.Length)) - FallbackWindow),
+                until
+                    + (
+                        (index * FallbackInjectionWindow / (2 * FallbackFaultKindNames.Length))
+                        - FallbackInjectionWindow
+                    ),
                 () => InjectIfTooFewFaults(kind)
             );
         }
@@ -87,12 +91,12 @@ internal sealed class FaultScheduler(SimulationWorld world)
     public bool WasRecentlyFaultyLeader(MemberId member) =>
         _leaderFaultIntervals.TryGetValue(member, out var interval)
         && world.EventQueue.Now >= interval.To
-        && world.EventQueue.Now < interval.To + PostFaultWindow;
+        && world.EventQueue.Now < interval.To + RecentLeaderFaultWindow;
 
     /// <summary>A fault is on a member.</summary>
     public void SetFaultTarget(MemberId member, bool isLeader)
     {
-        LatestFaultTarget = member;
+        LatestFaultTargetId = member;
         if (isLeader)
         {
             _leaderFaultIntervals[member] = (world.EventQueue.Now, Instant.DistantFuture);
@@ -100,7 +104,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
     }
 
     /// <summary>A fault of a kind has happened.</summary>
-    public void RecordFault(FaultKind kind)
+    public void RecordFaultOccurred(FaultKind kind)
     {
         _countsByKind[kind.Name] = _countsByKind.GetValueOrDefault(kind.Name) + 1;
         world.Trace.WriteLine($"FAULT {kind.Name}");
@@ -119,11 +123,11 @@ internal sealed class FaultScheduler(SimulationWorld world)
             EndLeaderFaultInterval(member);
         }
 
-        LatestFaultTarget = null;
+        LatestFaultTargetId = null;
         world.Network.HealAllLinks();
         foreach (var host in world.Hosts)
         {
-            host.ClearFaults();
+            host.ClearFaultsAndStartProcess();
         }
     }
 
@@ -148,15 +152,15 @@ internal sealed class FaultScheduler(SimulationWorld world)
             return;
         }
 
-        var previousTarget = LatestFaultTarget;
-        LatestFaultTarget = null;
+        var previousTarget = LatestFaultTargetId;
+        LatestFaultTargetId = null;
         if (kind.Inject(new FaultContext(world, _random, kind)) is { } heal)
         {
             ScheduleHeal(kind, heal);
         }
         else
         {
-            LatestFaultTarget = previousTarget;
+            LatestFaultTargetId = previousTarget;
             world.EventQueue.ScheduleAfter(
                 InjectionRetryDelay,
                 remainingAttempts > 0 ? () => InjectWithRetries(kind, remainingAttempts - 1) : InjectRandomFault
@@ -166,7 +170,7 @@ internal sealed class FaultScheduler(SimulationWorld world)
 
     private void ScheduleHeal(FaultKind kind, Action heal)
     {
-        var target = LatestFaultTarget;
+        var target = LatestFaultTargetId;
         var isHealed = false;
         void HealOnce()
         {

@@ -14,16 +14,16 @@ internal sealed class MembershipFaults(SimulationWorld world)
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("disk replaced", context => Inject(context, ReplaceDisk)),
-        new("replaced disk remounted", context => Inject(context, RemountReplacedDisk)),
-        new("member removed and added", context => Inject(context, RemoveAndReAdd)),
-        new("bit rot while running", context => Inject(context, InjectBitRot)),
-        new("bit rot at rest", context => Inject(context, InjectBitRotWhileStopped)),
+        new("disk replaced", context => InjectIfNoMemberIsDown(context, ReplaceDisk)),
+        new("replaced disk remounted", context => InjectIfNoMemberIsDown(context, ReplaceThenRemountOldDisk)),
+        new("member removed and added", context => InjectIfNoMemberIsDown(context, RemoveAndReAdd)),
+        new("bit rot while running", context => InjectIfNoMemberIsDown(context, InjectBitRot)),
+        new("bit rot at rest", context => InjectIfNoMemberIsDown(context, InjectBitRotWhileStopped)),
     ];
 
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan ChangePollInterval = TimeSpan.FromMilliseconds(150);
 
-    private readonly SeededRandom _random = world.CreateRandom("member faults");
+    private readonly SeededRandom _random = world.CreateNamedRandom("member faults");
 
     /// <summary>How many members are not yet what they are to be.</summary>
     public int ActiveFaultCount { get; private set; }
@@ -44,7 +44,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         }
     }
 
-    private static Action? Inject(FaultContext context, Action<FaultContext, SimulatedHost> inject)
+    private static Action? InjectIfNoMemberIsDown(FaultContext context, Action<FaultContext, SimulatedHost> inject)
     {
         // Whoever has lost a disk needs the others: a second one lost at once may be one too many.
         var hosts = context.World.Hosts;
@@ -52,7 +52,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
             hosts.Count < 3
             || context.World.MembershipFaults.ActiveFaultCount > 0
             || hosts.Any(host =>
-                host.HasSwappedDataDirectory || host.LosesPowerOnDiskError || host.RunningProcess is null
+                host.HasSwappedDataDirectory || host.LosesPowerOnDiskError || host.ProcessWithStartedMember is null
             )
             || context.LeaderOrRandomHost is not { } host
         )
@@ -63,13 +63,13 @@ internal sealed class MembershipFaults(SimulationWorld world)
         context.World.MembershipFaults.ActiveFaultCount++;
         context.SetTargetHost(host);
         inject(context, host);
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return FaultContext.NoOpHealAction;
     }
 
     private static void ReplaceDisk(FaultContext context, SimulatedHost host)
     {
-        host.ReplaceDisk();
+        host.KillProcessAndReplaceDisk();
         host.StartProcessAfter(context.PickDuration(5, 3000));
         RejoinAsVoter(context, host);
     }
@@ -77,10 +77,10 @@ internal sealed class MembershipFaults(SimulationWorld world)
     /// <summary>
     /// The cluster goes on with another directory, and then the old one is there again: it must take no part.
     /// </summary>
-    private static void RemountReplacedDisk(FaultContext context, SimulatedHost host)
+    private static void ReplaceThenRemountOldDisk(FaultContext context, SimulatedHost host)
     {
         var (oldDisk, directoryId) = (host.Disk, host.Process!.BootstrapMachine.Identity.DirectoryId);
-        host.ReplaceDisk();
+        host.KillProcessAndReplaceDisk();
         RequestChangeUntilDone(
             context,
             () =>
@@ -90,11 +90,11 @@ internal sealed class MembershipFaults(SimulationWorld world)
                 : (new MembershipChange.ReplaceMember(host.MemberId.Value), false),
             () =>
             {
-                host.SwapDataDirectory(oldDisk);
+                host.KillProcessAndSwapDirectory(oldDisk);
                 host.StartProcess();
                 context.World.EventQueue.ScheduleAfter(context.PickDuration(100, 3000), () =>
                 {
-                    host.ReplaceDisk();
+                    host.KillProcessAndReplaceDisk();
                     host.StartProcess();
                     RejoinAsVoter(context, host);
                 });
@@ -123,7 +123,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
                 : (new MembershipChange.RemoveMember(host.MemberId.Value), false),
             () => context.World.EventQueue.ScheduleAfter(context.PickDuration(5, 3000), () =>
                 {
-                    host.ReplaceDisk();
+                    host.KillProcessAndReplaceDisk();
                     host.StartProcess();
                     RejoinAsVoter(context, host);
                 })
@@ -227,7 +227,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     /// <summary>The leader, when its program knows of such changes.</summary>
     private static Member? FindLeaderSupportingMembershipChanges(FaultContext context) =>
         context.LeaderHost is { SupportedFeatureLevel: >= FeatureLevel.MembershipChanges } leader
-            ? leader.RunningProcess?.Member
+            ? leader.ProcessWithStartedMember?.Member
             : null;
 
     /// <summary>
@@ -240,7 +240,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         FaultContext context,
         Func<(MembershipChange? Change, bool IsDone)?> getNextStep,
         Action onDone
-    ) => context.World.EventQueue.ScheduleAfter(context.Random.NextInRange(TimeSpan.Zero, 2 * PollInterval), () =>
+    ) => context.World.EventQueue.ScheduleAfter(context.Random.NextInRange(TimeSpan.Zero, 2 * ChangePollInterval), () =>
         {
             var step = getNextStep();
             if (step is { IsDone: true })
@@ -251,7 +251,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
             if (step is { Change: { } change })
             {
-                context.LeaderHost!.RunningProcess!.PostInput(
+                context.LeaderHost!.ProcessWithStartedMember!.PostInput(
                     new MembershipChangeInput(new TraceLoggingCallback(context.World, change), change, Principal.System)
                 );
             }

@@ -5,7 +5,7 @@ internal static class NetworkFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [
-        new("partition", Partition),
+        new("partition", InjectRandomPartition),
         new("leader cut off", context => IsolateLeader(context, outbound: true, inbound: true)),
         new("leader outbound cut", context => IsolateLeader(context, outbound: true, inbound: false)),
         new("leader inbound cut", context => IsolateLeader(context, outbound: false, inbound: true)),
@@ -15,7 +15,7 @@ internal static class NetworkFaults
     ];
 
     /// <summary>The members are split into two groups by chance.</summary>
-    private static Action? Partition(FaultContext context)
+    private static Action? InjectRandomPartition(FaultContext context)
     {
         var hosts = context.World.Hosts;
         if (hosts.Count < 2)
@@ -92,7 +92,7 @@ internal static class NetworkFaults
             link.ResetConnection();
         }
 
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return FaultContext.NoOpHealAction;
     }
 
@@ -104,16 +104,16 @@ internal static class NetworkFaults
         }
 
         var network = context.World.Network;
-        network.Profile = context.World.Profile.NetworkProfile.CreateDegradedCopy(context.Random);
-        context.RecordFault();
-        return () => network.Profile = context.World.Profile.NetworkProfile;
+        network.CurrentProfile = context.World.Profile.NetworkProfile.CreateDegradedCopy(context.Random);
+        context.RecordFaultOccurred();
+        return () => network.CurrentProfile = context.World.Profile.NetworkProfile;
     }
 
     private static Action CutLinks(FaultContext context, List<NetworkLink> links)
     {
         var buffersMessages = context.Random.NextBool(0.4);
         links.ForEach(link => link.Cut(buffersMessages));
-        context.RecordFault();
+        context.RecordFaultOccurred();
         return () => links.ForEach(link => link.Heal());
     }
 }

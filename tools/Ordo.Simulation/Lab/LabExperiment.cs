@@ -23,7 +23,7 @@ internal sealed class LabExperiment
 
     /// <param name="seed">Says what nobody else decides: delays, who votes first, what clients ask for.</param>
     /// <param name="memberCount"><see cref="MinMembers"/> to <see cref="MaxMembers"/>.</param>
-    /// <param name="faults">See <see cref="ScheduleFaults"/>.</param>
+    /// <param name="faults">See <see cref="ReplaceScheduledFaults"/>.</param>
     /// <exception cref="FormatException">One of the faults cannot be done in this world.</exception>
     public LabExperiment(ulong seed, int memberCount, params IReadOnlyList<ManualFault> faults)
     {
@@ -40,7 +40,7 @@ internal sealed class LabExperiment
             host.Clock.WallClockOffsetMs = 0; // Clocks are wrong when somebody sets them wrong.
         }
 
-        ScheduleFaults(faults);
+        ReplaceScheduledFaults(faults);
         World.BootstrapCluster();
         World.StartClients();
     }
@@ -59,7 +59,7 @@ internal sealed class LabExperiment
     /// of one instant in the order of the list; those of the past are left out.
     /// </summary>
     /// <exception cref="FormatException">One of them cannot be done in this world.</exception>
-    public void ScheduleFaults(IEnumerable<ManualFault> faults) =>
+    public void ReplaceScheduledFaults(IEnumerable<ManualFault> faults) =>
         _scheduledFaults = new(
             faults
                 .Where(fault => fault.Time >= World.EventQueue.Now)
@@ -80,7 +80,8 @@ internal sealed class LabExperiment
             World.RunUntil(instant);
         });
 
-    private void RunCapturingViolation(Action action) => Violation ??= InvariantViolationException.RunAndCatch(action);
+    private void RunCapturingViolation(Action action) =>
+        Violation ??= InvariantViolationException.RunAndCaptureViolation(action);
 
     /// <summary>
     /// Members in neighbouring cities, so that messages can be seen on their way, with 50 requests a second. Snapshots
@@ -114,9 +115,9 @@ internal sealed class LabExperiment
             MaxThinkTime = TimeSpan.FromMilliseconds(780),
             MaxPendingCommands = 16_384,
             MaxAppliedEntriesPerStep = 4096,
-            HasTopics = true,
+            HasTopicClients = true,
             HasRollingUpgrade = false,
-            TopicQuotaBytes = Quotas.Default.MaxTopicBytes,
+            TopicQuotaBytes = Quotas.Default.MaxTotalTopicBytes,
             FaultTheme = FaultTheme.FromName("all"),
         };
 }

@@ -12,7 +12,7 @@ internal static class ManualFaults
     private static readonly Dictionary<string, Action<SimulationWorld>> ClusterFaultsByName = new()
     {
         ["storm"] = world =>
-            world.Network.Profile = world.Profile.NetworkProfile with
+            world.Network.CurrentProfile = world.Profile.NetworkProfile with
             {
                 MaxDelay = 5 * world.Profile.NetworkProfile.MaxDelay,
                 LatencySpikeChance = 0.05,
@@ -20,7 +20,7 @@ internal static class ManualFaults
                 DuplicateChance = 0.1,
                 PreservesOrder = false,
             },
-        ["calm"] = world => world.Network.Profile = world.Profile.NetworkProfile,
+        ["calm"] = world => world.Network.CurrentProfile = world.Profile.NetworkProfile,
         ["heal"] = world => world.Network.HealAllLinks(),
     };
 
@@ -37,8 +37,8 @@ internal static class ManualFaults
         ["hang"] = (_, host) => host.IsDiskHung = true,
         ["full"] = (_, host) => host.Disk.CapacityBytes = host.Disk.CapacityBytes - host.Disk.FreeBytes,
         ["lie"] = (_, host) =>
-            host.DiskCopyFromLastRealFlush ??= host.RunningProcess is { } process
-                ? (host.Disk.Copy(), CrashFaults.GetNewestLogRecordInDiskCopy(process))
+            host.DiskCopyFromLastRealFlush ??= host.ProcessWithStartedMember is { } process
+                ? (host.Disk.Copy(), CrashFaults.GetDiskCopyRecordUpperBound(process))
                 : null,
         ["clock"] = SkewClock,
         ["repair"] = RepairHost,
@@ -132,7 +132,7 @@ internal static class ManualFaults
         host.LosePower();
         if (durableState is { } copy && CrashFaults.IsRollbackDetectable(world, host, copy.Newest))
         {
-            host.SwapDataDirectory(copy.Disk);
+            host.KillProcessAndSwapDirectory(copy.Disk);
         }
     }
 
@@ -147,7 +147,7 @@ internal static class ManualFaults
         ResetClock(world, host);
         if (host.HasSwappedDataDirectory)
         {
-            host.RestoreOriginalDirectory();
+            host.KillProcessAndRestoreDirectory();
         }
 
         host.DiskCopyFromLastRealFlush = null;

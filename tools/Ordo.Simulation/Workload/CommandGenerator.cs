@@ -23,9 +23,9 @@ internal sealed class CommandGenerator
     public const string PermanentNamePrefix = GeneratedNamePrefix + "permanent.";
 
     private const int CommandsPerNewName = 250;
-    private const int CommandsPerDay = 40;
+    private const int CommandsPerDocumentDate = 40;
 
-    private static readonly DateOnly FirstDay = new(2026, 12, 20);
+    private static readonly DateOnly FirstDocumentDate = new(2026, 12, 20);
     private static readonly PeriodRule DailyPeriodRule = new(PeriodKind.Day);
 
     private readonly SeededRandom _random;
@@ -34,7 +34,7 @@ internal sealed class CommandGenerator
     private readonly List<IssueNumbersCommand> _generatedIssueNumbersCommands = [];
     private readonly List<ulong> _sessionIds = [];
     private readonly List<Principal> _principals = [Principal.Anonymous];
-    private int _generatedCount;
+    private int _generatedRequestCount;
 
     public CommandGenerator(SeededRandom random, NumberUniquenessChecker uniquenessChecker)
     {
@@ -70,7 +70,7 @@ internal sealed class CommandGenerator
                 _random.Next(9),
                 AllowRewind: _random.NextBool(0.3)
             )),
-            (1, state => GenerateTopicCommand(state, (name, last) => new SkipMessageCommand(name, last))),
+            (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new SkipMessageCommand(name, last))),
             (3, _ => new CheckpointPartCommand(
                 PickTopicName(),
                 UploadId: 1,
@@ -78,7 +78,7 @@ internal sealed class CommandGenerator
                 PickPayload()
             )),
             (3, state =>
-                GenerateTopicCommand(state, (name, last) =>
+                GenerateCommandNearTopicEnd(state, (name, last) =>
                     new SealCheckpointCommand(name, 1, PickOneOf(1, 1, 2), last)
                 )
             ),
@@ -121,9 +121,9 @@ internal sealed class CommandGenerator
 
     /// <summary>Generates a request.</summary>
     /// <param name="state">A recent state, from which arguments are chosen that are likely to be accepted.</param>
-    public GeneratedRequest NextRequest(OrdoState state)
+    public GeneratedRequest GenerateNextRequest(OrdoState state)
     {
-        _generatedCount++;
+        _generatedRequestCount++;
         var command = PickOneOf(_weightedCommandFactories)(state);
         var principal = _random.NextBool(0.25) ? PickClientPrincipal(state) : Principal.System;
         if (!TargetsGeneratedName(command) || !_random.NextBool(0.1))
@@ -140,7 +140,7 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>Notes the result of a request.</summary>
-    public void OnResult(Command command, in CommandResult result)
+    public void RecordOpenedSession(Command command, in CommandResult result)
     {
         if (command is OpenSessionCommand && result.Status == CommandStatus.Ok)
         {
@@ -165,11 +165,14 @@ internal sealed class CommandGenerator
     /// <summary>Changes the quota for tables, but leaves enough for the clients that predict their results.</summary>
     private SetQuotasCommand GenerateSetQuotas(OrdoState state)
     {
-        var tableBytes = _random.NextInRange(Quotas.Default.MaxTableBytes / 2, Quotas.Default.MaxTableBytes);
+        var tableBytes = _random.NextInRange(
+            Quotas.Default.MaxNonTopicStateBytes / 2,
+            Quotas.Default.MaxNonTopicStateBytes
+        );
         return new SetQuotasCommand(
             state.Quotas.CurrentQuotas with
             {
-                MaxTableBytes = tableBytes,
+                MaxNonTopicStateBytes = tableBytes,
             },
             _random.NextBool(0.5)
         );
@@ -187,7 +190,7 @@ internal sealed class CommandGenerator
 
     private string PickPermanentSequenceName(string kind)
     {
-        var newest = _generatedCount / CommandsPerNewName;
+        var newest = _generatedRequestCount / CommandsPerNewName;
         return $"{PermanentNamePrefix}{kind}{(_random.NextBool(0.6) ? newest : _random.Next(newest + 1))}";
     }
 
@@ -219,7 +222,7 @@ internal sealed class CommandGenerator
             ? new CreateSequenceCommand(PickPermanentSequenceName("ids"))
             : new CreateSequenceCommand(
                 PickTemporarySequenceName(),
-                Start: PickOneOf(0, 1, 100),
+                StartId: PickOneOf(0, 1, 100),
                 Step: PickOneOf(1, 10)
             );
 
@@ -237,7 +240,7 @@ internal sealed class CommandGenerator
         var rule = new PeriodRule(PickOneOf(Enum.GetValues<PeriodKind>()));
         var starts = new Dictionary<string, long>
         {
-            [rule.GetPeriodName(rule.GetPeriodStart(GetCurrentDate()))] = PickOneOf(0, 7),
+            [rule.GetPeriodName(rule.GetPeriodStartDate(GetCurrentDocumentDate()))] = PickOneOf(0, 7),
         };
         return new CreateRegisterCommand(
             PickTemporarySequenceName(),
@@ -245,18 +248,19 @@ internal sealed class CommandGenerator
             rule,
             IsChronological: _random.NextBool(0.5),
             StartId: PickOneOf(0, 1, 5),
-            PeriodStartIds: _random.NextBool(0.3) ? starts : null
+            StartIdsByPeriodName: _random.NextBool(0.3) ? starts : null
         );
     }
 
-    private DateOnly GetCurrentDate() => FirstDay.AddDays(_generatedCount / CommandsPerDay);
+    private DateOnly GetCurrentDocumentDate() =>
+        FirstDocumentDate.AddDays(_generatedRequestCount / CommandsPerDocumentDate);
 
     /// <summary>Mostly today's date, and sometimes a register and date that were in use at any earlier time.</summary>
     private (string Name, DateOnly Date) PickRegisterAndDate()
     {
         if (_generatedIssueNumbersCommands.Count == 0 || _random.NextBool(0.7))
         {
-            return (PickRegisterName(), GetCurrentDate());
+            return (PickRegisterName(), GetCurrentDocumentDate());
         }
 
         var earlier = _generatedIssueNumbersCommands[_random.Next(_generatedIssueNumbersCommands.Count)];
@@ -289,7 +293,7 @@ internal sealed class CommandGenerator
         return create(name, GetPeriodName(state.Registers.DescribeRegister(name), date));
     }
 
-    private Command GenerateTopicCommand(OrdoState state, Func<string, long, Command> create)
+    private Command GenerateCommandNearTopicEnd(OrdoState state, Func<string, long, Command> create)
     {
         var name = PickTopicName();
         return create(name, Math.Max(1, (state.Topics.Find(name)?.LastOffset ?? 0) - _random.Next(2)));
@@ -312,7 +316,7 @@ internal sealed class CommandGenerator
                     PickOneOf("", "", GeneratedNamePrefix)
                 ),
             ];
-        var digest = Enumerable.Repeat((byte)_random.Next(256), PickOneOf(0, AccessUser.TokenHashBytes)).ToArray();
+        var digest = Enumerable.Repeat((byte)_random.Next(256), PickOneOf(0, AccessUser.TokenHashLength)).ToArray();
         return new SetAccessCommand(
             $"{GeneratedNamePrefix}user.{_random.Next(3)}",
             digest,
@@ -351,7 +355,7 @@ internal sealed class CommandGenerator
         var last = _uniquenessChecker.GetLastIssuedNumber(name, date) + PickOneOf(0, 0, 0, 1);
         return new ReleaseFenceCommand(name)
         {
-            LastUsedNumbers = [NumberFormat.Parse(format, DailyPeriodRule).GetTemplate(date).Format(last)],
+            LastUsedNumbers = [NumberFormat.Parse(format, DailyPeriodRule).CreateTemplateForDate(date).Format(last)],
         };
     }
 
@@ -379,5 +383,5 @@ internal sealed class CommandGenerator
     private static string GetPeriodName(RegisterDescription? register, DateOnly date) =>
         register is null
             ? date.ToString("O", CultureInfo.InvariantCulture)
-            : register.PeriodRule.GetPeriodName(register.PeriodRule.GetPeriodStart(date));
+            : register.PeriodRule.GetPeriodName(register.PeriodRule.GetPeriodStartDate(date));
 }

@@ -9,7 +9,7 @@ namespace Ordo.Simulation;
 /// <param name="Run">
 /// Reads with random arguments, and returns the result as text. Equal states give equal texts.
 /// </param>
-internal sealed record StateRead(string Name, Func<OrdoState, SeededRandom, string> Run);
+internal sealed record StateReadOperation(string Name, Func<OrdoState, SeededRandom, string> Run);
 
 /// <summary>Every way of reading the state, aimed at the names of the <see cref="CommandGenerator"/>.</summary>
 internal static class StateReads
@@ -17,7 +17,7 @@ internal static class StateReads
     private const int MaxListedNames = 100;
 
     /// <summary>A new read needs one entry here. A test fails while a public method of a table is missing.</summary>
-    public static IReadOnlyList<StateRead> All { get; } =
+    public static IReadOnlyList<StateReadOperation> All { get; } =
     [
         new("SequenceTable.List", (state, _) =>
             JoinWithCommas(state.Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames))
@@ -31,19 +31,19 @@ internal static class StateReads
         new("SequenceTable.TryGetIdempotencyKeyInfo", (state, random) =>
             $"{state.Sequences.TryGetIdempotencyKeyInfo(PickSequenceName(state, random), PickIdempotencyKey(random), state.ClusterTimeMs, out var key)} {key}"
         ),
-        new("RegisterTable.DescribeRegister", DescribeRegister),
-        new("RegisterTable.ReadPage", ReadRegister),
+        new("RegisterTable.DescribeRegister", DescribeRegisterAsText),
+        new("RegisterTable.ReadPage", ReadRegisterPageAsText),
         new("TopicTable.List", (state, _) => JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))),
         new("TopicTable.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
         new("TopicTable.BindCursorToTopicId", (state, random) =>
             $"{state.Topics.BindCursorToTopicId(PickTopicName(random), new TopicCursor(0, 1))}"
         ),
-        new("TopicTable.ReadPage", ReadTopic),
-        new("TopicTable.FindCheckpoint", FindCheckpoint),
+        new("TopicTable.ReadPage", ReadTopicPageAsText),
+        new("TopicTable.FindCheckpoint", FindCheckpointAsText),
         new("SessionTable.PrecheckRequest", (state, random) =>
             $"{state.Sessions.PrecheckRequest(PickSessionRequestId(state, random))}"
         ),
-        new("OrdoState.TryFindStoredResult", FindStoredResult),
+        new("OrdoState.TryFindStoredResult", FindStoredResultAsText),
         new("AccessTable.Users", (state, _) =>
             JoinWithCommas(
                 state.AccessControl.Users.Select(user =>
@@ -64,11 +64,11 @@ internal static class StateReads
             JoinWithCommas(Enum.GetValues<QuotaResource>().Select(state.Quotas.GetFractionUsed))
         ),
         new("Counts", (state, _) =>
-            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} {state.Sessions.ResponseCount}"
+            $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} {state.Sessions.StoredResponseCount}"
         ),
     ];
 
-    public static StateRead PickRandom(SeededRandom random) => All[random.Next(All.Count)];
+    public static StateReadOperation PickRandom(SeededRandom random) => All[random.Next(All.Count)];
 
     private static string FormatAllQuotas(
         OrdoState state,
@@ -82,14 +82,14 @@ internal static class StateReads
                 )
         );
 
-    private static string DescribeRegister(OrdoState state, SeededRandom random) =>
+    private static string DescribeRegisterAsText(OrdoState state, SeededRandom random) =>
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
             ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
             : "";
 
-    private static string ReadRegister(OrdoState state, SeededRandom random)
+    private static string ReadRegisterPageAsText(OrdoState state, SeededRandom random)
     {
-        var query = new RegisterQuery(Number: random.NextBool(0.2) ? $"{random.Next(5)}" : "");
+        var query = new RegisterQuery(FormattedNumberOrId: random.NextBool(0.2) ? $"{random.Next(5)}" : "");
         var limit = random.NextBool(0.5) ? 5 : 100;
         var (status, page) = state.Registers.ReadPage(
             PickSequenceName(state, random),
@@ -101,26 +101,28 @@ internal static class StateReads
         return $"{status} {page?.NextCursor} {JoinWithCommas(page?.Numbers)}";
     }
 
-    private static string ReadTopic(OrdoState state, SeededRandom random)
+    private static string ReadTopicPageAsText(OrdoState state, SeededRandom random)
     {
         var page = state.Topics.ReadPage(PickTopicName(random), new TopicCursor(0, random.Next(4)));
-        var messages = page?.Messages.Select(message => (message.Offset, message.IsSkipped, message.Data.Length));
+        var messages = page?.Messages.Select(message =>
+            (message.Offset, message.IsSkippedByReplicas, message.Data.Length)
+        );
         return $"{page?.Kind} {page?.NextCursor} {JoinWithCommas(messages)}";
     }
 
-    private static string FindCheckpoint(OrdoState state, SeededRandom random)
+    private static string FindCheckpointAsText(OrdoState state, SeededRandom random)
     {
         var checkpoint = state.Topics.FindCheckpoint(PickTopicName(random));
-        return $"{checkpoint?.Offset} {JoinWithCommas(checkpoint?.Parts.Select(part => part.Length))}";
+        return $"{checkpoint?.LastCoveredOffset} {JoinWithCommas(checkpoint?.Parts.Select(part => part.Length))}";
     }
 
-    private static string FindStoredResult(OrdoState state, SeededRandom random)
+    private static string FindStoredResultAsText(OrdoState state, SeededRandom random)
     {
         var (name, key) = (PickSequenceName(state, random), PickIdempotencyKey(random));
         Command command = random.Next(3) switch
         {
             0 => new NextIdsCommand(name, IdempotencyKey: key),
-            1 => new IssueNumbersCommand(name, PeriodRule.MinDate, IdempotencyKey: key),
+            1 => new IssueNumbersCommand(name, PeriodRule.MinDocumentDate, IdempotencyKey: key),
             _ => new PublishCommand(PickTopicName(random), [new MessageContent(new byte[1])], IdempotencyKey: key),
         };
         return $"{state.TryFindStoredResult(PickSessionRequestId(state, random), command, Principal.System, out var result)} {result}";

@@ -46,13 +46,13 @@ internal sealed class ClusterObserver(SimulationWorld world)
     /// <summary>
     /// Raised when a message is on its way, with the instant at which it arrives; without one when it is lost.
     /// </summary>
-    public Action<NetworkLink, PeerMessage, Instant?>? MessageSent { get; set; }
+    public Action<NetworkLink, PeerMessage, Instant?>? PeerMessageSent { get; set; }
 
     /// <summary>Raised when a client knows how its command ended.</summary>
-    public Action<CommandAttempt, AttemptOutcome, CommandResult>? CommandCompleted { get; set; }
+    public Action<CommandAttempt, AttemptOutcome, CommandResult>? CommandAttemptEnded { get; set; }
 
     /// <summary>A member's directory counts as the cluster's.</summary>
-    public void OnBootstrapped(MemberProcess process)
+    public void CheckDirectoryIsNotEmptied(MemberProcess process)
     {
         if (process.Host is { HasSwappedDataDirectory: true, IsDirectoryRolledBack: false })
         {
@@ -64,7 +64,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     }
 
     /// <summary>Messages can go from one member to another: neither may have an older copy of its directory.</summary>
-    public static void OnConnected(MemberProcess from, MemberProcess to)
+    public static void CheckNeitherPeerIsRolledBack(MemberProcess from, MemberProcess to)
     {
         if (from.Host.IsDirectoryRolledBack || to.Host.IsDirectoryRolledBack)
         {
@@ -76,7 +76,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
     }
 
     /// <summary>A member has read its disk.</summary>
-    public void OnRecovered(MemberProcess process, RecoveredState recovered)
+    public void OnMemberRecovered(MemberProcess process, RecoveredState recovered)
     {
         if (process.Host.IsDirectoryRolledBack)
         {
@@ -86,13 +86,17 @@ internal sealed class ClusterObserver(SimulationWorld world)
         var raft = recovered.RaftState;
         world.Counters.RestartsFromSnapshot += raft.SnapshotIndex.Value > 0 ? 1 : 0;
         _observedMembers[process.MemberId] = new ObservedMemberState { AppliedIndex = raft.SnapshotIndex };
-        _checkers.DurabilityChecker.OnRecovered(
+        _checkers.DurabilityChecker.OnMemberRecovered(
             process.MemberIdWithGeneration,
             raft.SnapshotIndex,
             raft.Entries.Span,
             _checkers.StateMachineSafetyChecker
         );
-        _checkers.StateConsistencyChecker.CheckHash(process.MemberId, recovered.State.Position, recovered.State.Hash);
+        _checkers.StateConsistencyChecker.CheckHash(
+            process.MemberId,
+            recovered.StateMachineState.Position,
+            recovered.StateMachineState.Hash
+        );
     }
 
     /// <summary>A process is gone.</summary>
@@ -102,11 +106,11 @@ internal sealed class ClusterObserver(SimulationWorld world)
     public void OnFlushStarting(MemberProcess process) => FlushStarting?.Invoke(process);
 
     /// <summary>A record is flushed.</summary>
-    public void OnFlushed(MemberProcess process, PersistBatch batch)
+    public void OnLogRecordFlushed(MemberProcess process, PersistBatch batch)
     {
         if (!process.Host.IsDirectoryRolledBack)
         {
-            _checkers.DurabilityChecker.OnFlushed(
+            _checkers.DurabilityChecker.OnEntriesFlushed(
                 process.MemberIdWithGeneration,
                 batch.PrevLogIndex,
                 batch.Entries.Span
@@ -137,7 +141,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
             _checkers.MembershipChangeChecker.OnMembershipObserved(observed.Membership);
         }
 
-        ObserveLog(process.MemberId, effects.RecordToPersist?.PersistBatch);
+        ObserveAppendedEntries(process.MemberId, effects.RecordToPersist?.PersistBatch);
         ObserveAppliedEntries(process, member, observed);
         _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
         ObserveVotes(process, effects);
@@ -172,7 +176,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
         }
     }
 
-    private void ObserveLog(MemberId member, PersistBatch? batch)
+    private void ObserveAppendedEntries(MemberId member, PersistBatch? batch)
     {
         if (batch is null)
         {

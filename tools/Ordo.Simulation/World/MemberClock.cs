@@ -25,7 +25,7 @@ internal sealed class MemberClock(Instant start)
     /// <summary>
     /// What the monotonic clock shows at an instant of the world that is not before the last change of its rate.
     /// </summary>
-    public Instant ToLocalTime(Instant worldTime) =>
+    public Instant ToLocalMonotonicTime(Instant worldTime) =>
         new(
             _baseLocalTime.Microseconds
                 + (worldTime.Microseconds - _baseWorldTime.Microseconds)
@@ -53,7 +53,7 @@ internal sealed class MemberClock(Instant start)
     /// <summary>From now on the monotonic clock runs fast (or slow, below 0) by so many parts in a million.</summary>
     public void SetDrift(Instant now, long partsPerMillion)
     {
-        _baseLocalTime = ToLocalTime(now);
+        _baseLocalTime = ToLocalMonotonicTime(now);
         _baseWorldTime = now;
         _driftPartsPerMillion = partsPerMillion;
     }

@@ -28,7 +28,7 @@ internal sealed class MemberProcess
     private MemberStorage? _storage;
     private SimulatedLogWorker? _logWorker;
     private SimulatedSnapshotWorker? _snapshotWorker;
-    private Instant _timerDueAt = Instant.DistantFuture;
+    private Instant _stepTimerDueAt = Instant.DistantFuture;
     private bool _isStepScheduled;
     private bool _hasStartedOpeningMember;
 
@@ -36,7 +36,7 @@ internal sealed class MemberProcess
     {
         _world = world;
         Host = host;
-        _random = world.CreateRandom($"process {host.MemberId} {world.Counters.ProcessStarts}");
+        _random = world.CreateNamedRandom($"process {host.MemberId} {world.Counters.ProcessStarts}");
         BootstrapMachine = LoadBootstrapMachine();
     }
 
@@ -66,12 +66,12 @@ internal sealed class MemberProcess
     public bool CanHandshake => !HasEnded && !IsPaused;
 
     /// <summary>What the disk of this process says of another member.</summary>
-    public IncarnationRecord GetPeerIncarnationRecord(MemberId member) =>
+    public IncarnationRecord GetFlushedPeerIncarnationRecord(MemberId member) =>
         _logWorker?.FlushedMetadata.GetPeerIncarnationRecord(member) ?? default;
 
     /// <summary>What this process greets a peer with.</summary>
     public Handshake CreateOutgoingHandshake(MemberId peer) =>
-        LimitHandshakeToFeatureLevel(
+        MaskUnsupportedHandshakeFields(
             BootstrapMachine.CreateOutgoingHandshake(peer, Member?.Metadata.GetPeerIncarnationRecord(peer))
         ) with
         {
@@ -79,16 +79,17 @@ internal sealed class MemberProcess
         };
 
     /// <summary>A program of before neither says nor hears that a directory is damaged.</summary>
-    private Handshake LimitHandshakeToFeatureLevel(Handshake handshake) =>
+    private Handshake MaskUnsupportedHandshakeFields(Handshake handshake) =>
         handshake with
         {
-            IsCorrupt = handshake.IsCorrupt && Host.SupportedFeatureLevel >= FeatureLevel.BackupRestores,
+            IsSenderDirectoryCorrupt =
+                handshake.IsSenderDirectoryCorrupt && Host.SupportedFeatureLevel >= FeatureLevel.BackupRestores,
         };
 
     /// <summary>Takes a peer's greeting, and gives why the connection is of no use.</summary>
     public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
-        handshake = LimitHandshakeToFeatureLevel(handshake);
+        handshake = MaskUnsupportedHandshakeFields(handshake);
         BootstrapMachine.FlushedRecordNumber = Member?.FlushedRecordNumber ?? 0;
         var configuration = BootstrapMachine.Identity.Configuration;
         var rejection = BootstrapMachine.HandleHandshake(handshake);
@@ -100,7 +101,7 @@ internal sealed class MemberProcess
 
         if (rejection is null or { ShouldNotifyLeader: true })
         {
-            PostInput(new HandshakeInput(handshake));
+            PostInput(new HandshakeReceivedInput(handshake));
         }
 
         return rejection;
@@ -109,7 +110,7 @@ internal sealed class MemberProcess
     /// <summary>The member has applied a roster.</summary>
     private void ApplyClusterConfiguration(ClusterConfiguration configuration)
     {
-        BootstrapMachine.UpdateConfiguration(configuration);
+        BootstrapMachine.ApplyNewerConfiguration(configuration);
         OnBootstrapStateChanged();
         OnConfigurationChanged();
     }
@@ -120,7 +121,7 @@ internal sealed class MemberProcess
         if (
             !HasEnded
             && BootstrapMachine.State == BootstrapState.Bootstrapped
-            && TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity))
+            && TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity))
         )
         {
             _world.Network.OnConfigurationChanged(this, BootstrapMachine.Identity.Configuration!);
@@ -128,13 +129,13 @@ internal sealed class MemberProcess
     }
 
     /// <summary>The monotonic clock as this process sees it.</summary>
-    public Instant Now => Host.Clock.ToLocalTime(_world.EventQueue.Now);
+    public Instant LocalMonotonicNow => Host.Clock.ToLocalMonotonicTime(_world.EventQueue.Now);
 
     /// <summary>Makes a directory's identity durable.</summary>
-    public static void SaveIdentity(IDisk disk, DirectoryIdentity identity)
+    public static void SaveDirectoryIdentity(IDisk disk, DirectoryIdentity identity)
     {
         var writer = new ByteWriter();
-        ClusterConfigurationCodec.Write(writer, identity);
+        ClusterConfigurationCodec.WriteDirectoryIdentity(writer, identity);
         AtomicFile.Save(disk, IdentityFileName, writer.WrittenSpan);
     }
 
@@ -142,7 +143,7 @@ internal sealed class MemberProcess
     public void Start()
     {
         _world.Trace.WriteLine($"M{MemberId} starts, {BootstrapMachine.State}");
-        if (!TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity)))
+        if (!TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity)))
         {
             return;
         }
@@ -159,7 +160,7 @@ internal sealed class MemberProcess
     {
         if (BootstrapMachine.State == BootstrapState.RolledBack && !HasEnded)
         {
-            if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity)))
+            if (TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity)))
             {
                 Host.HandleRollbackDetected();
             }
@@ -170,7 +171,7 @@ internal sealed class MemberProcess
         }
         else if (BootstrapMachine.State == BootstrapState.Replaced && !HasEnded)
         {
-            Host.HandleMemberReplaced();
+            Host.ReplaceDiskAndScheduleRestart();
         }
 
         if (HasEnded || _hasStartedOpeningMember || BootstrapMachine.State != BootstrapState.Bootstrapped)
@@ -179,11 +180,11 @@ internal sealed class MemberProcess
         }
 
         _hasStartedOpeningMember = true;
-        if (TryRunDiskOperation(() => SaveIdentity(Host.Disk, BootstrapMachine.Identity)))
+        if (TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity)))
         {
             ScheduleDiskOperation(
                 _random.NextInRange(TimeSpan.FromMicroseconds(200), TimeSpan.FromMilliseconds(30)),
-                OpenMember
+                OpenStorageAndStartMember
             );
         }
     }
@@ -229,19 +230,19 @@ internal sealed class MemberProcess
         }
         catch (IOException) when (Host.LosesPowerOnDiskError)
         {
-            Host.HandlePowerFailure();
+            Host.LosePowerAndScheduleRestart();
         }
         catch (DiskFullException exception)
         {
             StopMember();
-            Host.HandleProcessExit(exception.Message);
+            Host.RestartAfterProcessExit(exception.Message);
         }
         catch (IOException failure) when (Host.IsDiskErrorInjected)
         {
             _world.Counters.StopsOnDiskError++;
-            Host.OnDiskFailed?.Invoke();
+            Host.DiskFailureCallback?.Invoke();
             StopMember();
-            Host.HandleProcessExit(failure.Message);
+            Host.RestartAfterProcessExit(failure.Message);
         }
         catch (Exception failure)
             when (failure
@@ -286,7 +287,7 @@ internal sealed class MemberProcess
     /// The last steps of a graceful stop: who waits is told, and the log is closed as it should be. False when the
     /// process ended of it.
     /// </summary>
-    public bool StopGracefully()
+    public bool StopMemberAndDrainLog()
     {
         StopMember();
         return _logWorker!.Drain();
@@ -340,10 +341,14 @@ internal sealed class MemberProcess
         return new BootstrapMachine(members, identity, bootstrap: !Host.HasReplacementDisk, _world.NewGuid());
     }
 
-    private void OpenMember()
+    private void OpenStorageAndStartMember()
     {
-        _world.Observer.OnBootstrapped(this);
-        if (TryRunDiskOperation(OpenStorage) && _storage is { } storage && TryRunDiskOperation(SaveStartupIdentity))
+        _world.Observer.CheckDirectoryIsNotEmptied(this);
+        if (
+            TryRunDiskOperation(OpenStorage)
+            && _storage is { } storage
+            && TryRunDiskOperation(SaveDirectoryIdentityAtStartup)
+        )
         {
             StartMember(storage);
         }
@@ -362,17 +367,18 @@ internal sealed class MemberProcess
                 IncarnationRecord.GetBaseIncarnation(BootstrapMachine.Identity.MemberIdWithGeneration)
             );
         }
-        catch (CorruptFileException exception) when (Host.IsDiskCorrupt && BootstrapMachine.TryRequestReplacement())
+        catch (CorruptFileException exception)
+            when (Host.IsDiskCorrupt && BootstrapMachine.TryMarkCorruptForReplacement())
         {
             _world.Counters.CorruptionsAtStartup++;
-            _world.Trace.WriteLine($"M{MemberId} asks for a new directory: {exception.Summary}");
+            _world.Trace.WriteLine($"M{MemberId} asks for a new directory: {exception.MessageWithoutAdvice}");
         }
     }
 
-    private void SaveStartupIdentity()
+    private void SaveDirectoryIdentityAtStartup()
     {
         var identity = BootstrapMachine.CreateIdentityForStart(_storage!.RecoveredState.IncarnationRecord);
-        SaveIdentity(Host.Disk, identity);
+        SaveDirectoryIdentity(Host.Disk, identity);
         BootstrapMachine.OnStorageOpened(identity);
     }
 
@@ -381,7 +387,7 @@ internal sealed class MemberProcess
         _logWorker = new SimulatedLogWorker(_world, this, storage);
         _snapshotWorker = new SimulatedSnapshotWorker(_world, this, storage, _logWorker);
         _logWorker.Start();
-        _world.Observer.OnRecovered(this, storage.RecoveredState);
+        _world.Observer.OnMemberRecovered(this, storage.RecoveredState);
         Member = new Member(
             _world.Profile.CreateMemberOptions(BootstrapMachine.Identity),
             storage.RecoveredState,
@@ -417,8 +423,8 @@ internal sealed class MemberProcess
 
         var time = CurrentStepTime;
         var now = time.Now;
-        var effects = RunCheckingInvariants(() => member.Step(time, CollectionsMarshal.AsSpan(_stepInputs)));
-        _world.Counters.Steps++;
+        var effects = RunConvertingErrorsToViolations(() => member.Step(time, CollectionsMarshal.AsSpan(_stepInputs)));
+        _world.Counters.MemberSteps++;
         _stepInputs.Clear();
         PersistAndSend(effects);
         if (HasEnded)
@@ -426,7 +432,7 @@ internal sealed class MemberProcess
             return; // Of a disk that failed.
         }
 
-        RunCheckingInvariants(() =>
+        RunConvertingErrorsToViolations(() =>
         {
             member.EndStep();
             return effects;
@@ -447,14 +453,15 @@ internal sealed class MemberProcess
         }
         else
         {
-            ArmTimer(effects.NextStepAt);
+            ArmStepTimer(effects.NextStepAt);
         }
     }
 
-    private StepTime CurrentStepTime => new(Now, Math.Max(0, Host.Clock.GetWallClockMs(_world.EventQueue.Now)));
+    private StepTime CurrentStepTime =>
+        new(LocalMonotonicNow, Math.Max(0, Host.Clock.GetWallClockMs(_world.EventQueue.Now)));
 
     /// <summary>A member that stops by itself is a broken promise.</summary>
-    private MemberEffects RunCheckingInvariants(Func<MemberEffects> step)
+    private MemberEffects RunConvertingErrorsToViolations(Func<MemberEffects> step)
     {
         try
         {
@@ -501,7 +508,11 @@ internal sealed class MemberProcess
         if (effects.RecordToPersist is { } record)
         {
             PostInput(
-                new PersistedInput(record.PersistBatch.PersistId, Member!.FlushedRecordNumber, HasFreeSpace: true)
+                new LogRecordPersistedInput(
+                    record.PersistBatch.PersistId,
+                    Member!.FlushedRecordNumber,
+                    HasFreeSpace: true
+                )
             );
         }
 
@@ -518,28 +529,28 @@ internal sealed class MemberProcess
     /// <summary>
     /// As in production, the timer is only ever set to an earlier instant; a turn too many does no harm.
     /// </summary>
-    private void ArmTimer(Instant next)
+    private void ArmStepTimer(Instant next)
     {
-        if (next < _timerDueAt)
+        if (next < _stepTimerDueAt)
         {
-            _timerDueAt = next;
+            _stepTimerDueAt = next;
             _world.EventQueue.ScheduleAt(Host.Clock.ToWorldTime(next), () =>
-                RunOrDeferWhilePaused(() => OnTimer(next))
+                RunOrDeferWhilePaused(() => OnStepTimer(next))
             );
         }
     }
 
-    private void OnTimer(Instant dueAt)
+    private void OnStepTimer(Instant dueAt)
     {
-        if (_timerDueAt != dueAt)
+        if (_stepTimerDueAt != dueAt)
         {
             return;
         }
 
-        _timerDueAt = Instant.DistantFuture;
-        if (Now < dueAt)
+        _stepTimerDueAt = Instant.DistantFuture;
+        if (LocalMonotonicNow < dueAt)
         {
-            ArmTimer(dueAt); // The clock has become slower meanwhile.
+            ArmStepTimer(dueAt); // The clock has become slower meanwhile.
         }
         else
         {

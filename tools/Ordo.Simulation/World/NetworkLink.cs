@@ -14,7 +14,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     private static readonly TimeSpan InitialRedialDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxRedialDelay = TimeSpan.FromMilliseconds(500);
 
-    private readonly SeededRandom _random = world.CreateRandom($"link {from} {to}");
+    private readonly SeededRandom _random = world.CreateNamedRandom($"link {from} {to}");
     private readonly ByteWriter _frameWriter = new();
     private readonly List<Action> _bufferedDeliveries = [];
     private Connection? _connection;
@@ -37,7 +37,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
         public bool IsClosed { get; set; }
 
-        public Instant LastArrivalTime { get; set; }
+        public Instant LatestScheduledArrivalAt { get; set; }
     }
 
     /// <summary>
@@ -73,7 +73,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         {
             CloseConnection(connection);
             world.EventQueue.ScheduleAfter(PickDelay(), () => Redial(connection.DialingProcess, InitialRedialDelay));
-            NotifyDisconnected(connection);
+            NotifyAcceptorOfDisconnect(connection);
         }
     }
 
@@ -104,7 +104,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             _connection = null; // What it sent before its end may still arrive.
             if (closesConnections && !IsCut)
             {
-                world.EventQueue.ScheduleAfter(PickDelay(), () => NotifyDisconnected(connection));
+                world.EventQueue.ScheduleAfter(PickDelay(), () => NotifyAcceptorOfDisconnect(connection));
             }
         }
         else if (closesConnections && network.CanCommunicate(SourceMemberId, TargetMemberId))
@@ -128,32 +128,32 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         }
 
         _frameWriter.Clear();
-        FrameCodec.Write(_frameWriter, message);
+        PeerFrameCodec.Write(_frameWriter, message);
         var frame = _frameWriter.ToArray();
-        world.Counters.MessagesSent++;
-        var profile = network.Profile;
+        world.Counters.PeerMessagesSent++;
+        var profile = network.CurrentProfile;
         if (_random.NextBool(profile.LossChance))
         {
-            world.Counters.MessagesLost++;
-            world.Observer.MessageSent?.Invoke(this, message, null);
+            world.Counters.PeerMessagesLost++;
+            world.Observer.PeerMessageSent?.Invoke(this, message, null);
             return;
         }
 
         if (_random.NextBool(profile.DuplicateChance))
         {
-            world.Counters.MessagesDuplicated++;
-            Transmit(connection, message, frame, profile);
+            world.Counters.PeerMessagesDuplicated++;
+            ScheduleDelivery(connection, message, frame, profile);
         }
 
-        Transmit(connection, message, frame, profile);
+        ScheduleDelivery(connection, message, frame, profile);
     }
 
-    private void Transmit(Connection connection, PeerMessage message, byte[] frame, NetworkProfile profile)
+    private void ScheduleDelivery(Connection connection, PeerMessage message, byte[] frame, NetworkProfile profile)
     {
         if (IsCut)
         {
-            world.Counters.MessagesLost += _buffersMessagesWhileCut ? 0 : 1;
-            world.Observer.MessageSent?.Invoke(this, message, null);
+            world.Counters.PeerMessagesLost += _buffersMessagesWhileCut ? 0 : 1;
+            world.Observer.PeerMessageSent?.Invoke(this, message, null);
             if (_buffersMessagesWhileCut)
             {
                 _bufferedDeliveries.Add(() => Deliver(connection, frame));
@@ -163,14 +163,15 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         }
 
         var arrival = world.EventQueue.Now + profile.PickDelay(_random);
-        if (profile.PreservesOrder && arrival < connection.LastArrivalTime)
+        if (profile.PreservesOrder && arrival < connection.LatestScheduledArrivalAt)
         {
-            arrival = connection.LastArrivalTime;
+            arrival = connection.LatestScheduledArrivalAt;
         }
 
-        world.Counters.MessagesReordered += arrival < connection.LastArrivalTime ? 1 : 0;
-        connection.LastArrivalTime = arrival < connection.LastArrivalTime ? connection.LastArrivalTime : arrival;
-        world.Observer.MessageSent?.Invoke(this, message, arrival);
+        world.Counters.PeerMessagesReordered += arrival < connection.LatestScheduledArrivalAt ? 1 : 0;
+        connection.LatestScheduledArrivalAt =
+            arrival < connection.LatestScheduledArrivalAt ? connection.LatestScheduledArrivalAt : arrival;
+        world.Observer.PeerMessageSent?.Invoke(this, message, arrival);
         world.EventQueue.ScheduleAt(arrival, () => Deliver(connection, frame));
     }
 
@@ -193,9 +194,9 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
         var received = new ReadOnlySequence<byte>(frame);
         if (
-            FrameCodec.TryRead(ref received, out var payload) != FrameReadStatus.Complete
+            PeerFrameCodec.TryRead(ref received, out var payload) != FrameReadStatus.Complete
             || !received.IsEmpty
-            || MessageCodec.TryRead(payload) is not { } message
+            || PeerMessageCodec.TryRead(payload) is not { } message
         )
         {
             throw new InvariantViolationException(
@@ -227,7 +228,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
             {
                 _connection = new Connection(dialer, acceptor);
                 world.Trace.WriteLine($"M{SourceMemberId} is connected to M{TargetMemberId}");
-                ClusterObserver.OnConnected(dialer, acceptor);
+                ClusterObserver.CheckNeitherPeerIsRolledBack(dialer, acceptor);
                 dialer.PostInput(new PeerConnectedInput(acceptor.MemberIdWithGeneration));
                 return;
             }
@@ -265,7 +266,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         _frameWriter.Clear();
         HandshakeCodec.Write(_frameWriter, handshake);
         var received = new ReadOnlySequence<byte>(_frameWriter.ToArray());
-        FrameCodec.TryRead(ref received, out var payload);
+        PeerFrameCodec.TryRead(ref received, out var payload);
         return HandshakeCodec.Read(payload).Handshake
             ?? throw new InvariantViolationException("Codec", $"the greeting of {handshake.From} cannot be read");
     }
@@ -279,7 +280,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// <summary>
     /// The accepting side hears that the connection is closed, unless a newer one has taken its place.
     /// </summary>
-    private void NotifyDisconnected(Connection connection)
+    private void NotifyAcceptorOfDisconnect(Connection connection)
     {
         if (!connection.AcceptingProcess.HasEnded && _connection is null)
         {
@@ -289,5 +290,5 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         }
     }
 
-    private TimeSpan PickDelay() => network.Profile.PickDelay(_random);
+    private TimeSpan PickDelay() => network.CurrentProfile.PickDelay(_random);
 }

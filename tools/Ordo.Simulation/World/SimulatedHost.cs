@@ -19,7 +19,7 @@ internal sealed class SimulatedHost
     public SimulatedHost(SimulationWorld world, MemberId id)
     {
         _world = world;
-        _random = world.CreateRandom($"host {id}");
+        _random = world.CreateNamedRandom($"host {id}");
         MemberId = id;
         Clock = new MemberClock(new Instant(_random.NextInRange(0, 1_000_000_000_000)));
     }
@@ -40,7 +40,7 @@ internal sealed class SimulatedHost
     public MemberProcess? Process { get; private set; }
 
     /// <summary>The process, when its member takes turns.</summary>
-    public MemberProcess? RunningProcess => Process is { Member: not null } process ? process : null;
+    public MemberProcess? ProcessWithStartedMember => Process is { Member: not null } process ? process : null;
 
     /// <summary>How much slower the disk is than usual.</summary>
     public int DiskLatencyFactor { get; set; } = 1;
@@ -73,10 +73,10 @@ internal sealed class SimulatedHost
     public bool LosesPowerOnDiskError { get; set; }
 
     /// <summary>Told when that has happened.</summary>
-    public Action? OnPowerFailed { get; set; }
+    public Action? PowerFailureCallback { get; set; }
 
     /// <summary>Told when the member has stopped because of an error of the disk.</summary>
-    public Action? OnDiskFailed { get; set; }
+    public Action? DiskFailureCallback { get; set; }
 
     /// <summary>Whether another directory than the member's own is mounted: an empty one, or an older copy.</summary>
     public bool HasSwappedDataDirectory => _originalDisk is not null;
@@ -123,7 +123,7 @@ internal sealed class SimulatedHost
     public void InstallVersionWithFeatureLevel(int featureLevel)
     {
         _world.Trace.WriteLine($"M{MemberId} gets a program of feature level {featureLevel}");
-        _world.Checkers.FeatureLevelChecker.SetSupportedLevel(MemberId, featureLevel);
+        _world.Checkers.FeatureLevelChecker.SetMemberSupportedLevel(MemberId, featureLevel);
         SupportedFeatureLevel = featureLevel;
         if (Process is not null)
         {
@@ -150,7 +150,7 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>The process ends by itself, as after a failed flush; it is started again after a while.</summary>
-    public void HandleProcessExit(string reason)
+    public void RestartAfterProcessExit(string reason)
     {
         _world.Trace.WriteLine($"M{MemberId} stops: {reason}");
         KillProcess();
@@ -158,10 +158,10 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>The power goes in the middle of work on the disk, and comes back after a while.</summary>
-    public void HandlePowerFailure()
+    public void LosePowerAndScheduleRestart()
     {
         _world.Trace.WriteLine($"M{MemberId} loses power in the middle of a change of its disk");
-        OnPowerFailed?.Invoke();
+        PowerFailureCallback?.Invoke();
         LosePower();
         StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1500)));
     }
@@ -199,17 +199,17 @@ internal sealed class SimulatedHost
     /// The cluster awaits another directory in the place of the member's: that is set aside, and the member begins
     /// anew.
     /// </summary>
-    public void HandleMemberReplaced()
+    public void ReplaceDiskAndScheduleRestart()
     {
         _world.Trace.WriteLine($"M{MemberId} begins anew");
-        ReplaceDisk();
+        KillProcessAndReplaceDisk();
         StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
     }
 
     /// <summary>
     /// Somebody mounts another directory in the place of the member's: an older copy of it, or an empty one.
     /// </summary>
-    public void SwapDataDirectory(MemoryDisk? rolledBackCopy)
+    public void KillProcessAndSwapDirectory(MemoryDisk? rolledBackCopy)
     {
         KillProcess();
         _originalDisk = Disk;
@@ -219,7 +219,7 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>The member's disk is gone for good, and a new one is in its place.</summary>
-    public void ReplaceDisk()
+    public void KillProcessAndReplaceDisk()
     {
         KillProcess();
         Disk = new MemoryDisk();
@@ -228,7 +228,7 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>The member's own directory comes back.</summary>
-    public void RestoreOriginalDirectory()
+    public void KillProcessAndRestoreDirectory()
     {
         KillProcess();
         Disk = _originalDisk ?? Disk;
@@ -237,7 +237,7 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>No fault is on this host any more, and the member runs.</summary>
-    public void ClearFaults()
+    public void ClearFaultsAndStartProcess()
     {
         Clock.SetDrift(_world.EventQueue.Now, 0);
         DiskLatencyFactor = 1;
@@ -251,7 +251,7 @@ internal sealed class SimulatedHost
 
         if (HasSwappedDataDirectory)
         {
-            RestoreOriginalDirectory();
+            KillProcessAndRestoreDirectory();
         }
 
         StartProcess();

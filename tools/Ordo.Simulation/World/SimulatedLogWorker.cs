@@ -17,7 +17,7 @@ internal sealed class SimulatedLogWorker
     private bool _isBusy = true;
     private bool _wasBlockedOnFullDisk;
     private bool _hadFreeSpace = true;
-    private long _lastWaitId;
+    private long _latestIdleTimerId;
 
     public SimulatedLogWorker(SimulationWorld world, MemberProcess process, MemberStorage storage)
     {
@@ -25,7 +25,7 @@ internal sealed class SimulatedLogWorker
         _memberProcess = process;
         _storage = storage;
         FlushedMetadata = storage.RecoveredState.Metadata;
-        _random = world.CreateRandom($"log {process.MemberId} {world.Counters.ProcessStarts}");
+        _random = world.CreateNamedRandom($"log {process.MemberId} {world.Counters.ProcessStarts}");
         _worker = new LogWorker(storage, process.PostInput);
     }
 
@@ -44,7 +44,7 @@ internal sealed class SimulatedLogWorker
     /// <summary>
     /// The member stops as it is asked to: what was given is written, and sealed. False when the process ended of it.
     /// </summary>
-    public bool Drain() => _memberProcess.TryRunDiskOperation(_worker.Drain);
+    public bool Drain() => _memberProcess.TryRunDiskOperation(_worker.DrainAndAppendTailMarker);
 
     private void Enqueue(LogJob job)
     {
@@ -66,7 +66,7 @@ internal sealed class SimulatedLogWorker
         }
 
         _world.Counters.SegmentsReleased += Math.Max(0, segmentsBefore - _storage.LogSegmentCount);
-        UpdateCounters();
+        UpdateDiskFullCounters();
         switch (nextAction)
         {
             case LogWorkerAction.Flush:
@@ -85,15 +85,15 @@ internal sealed class SimulatedLogWorker
     private void Flush()
     {
         LogRecord? flushed = null;
-        if (!_memberProcess.TryRunDiskOperation(() => flushed = _worker.Flush()))
+        if (!_memberProcess.TryRunDiskOperation(() => flushed = _worker.FlushAndReportRecord()))
         {
             return;
         }
 
-        _world.Counters.Flushes++;
+        _world.Counters.LogFlushes++;
         FlushedMetadata = flushed!.Metadata;
-        _world.Observer.OnFlushed(_memberProcess, flushed.PersistBatch);
-        UpdateCounters();
+        _world.Observer.OnLogRecordFlushed(_memberProcess, flushed.PersistBatch);
+        UpdateDiskFullCounters();
 
         // Until the thread comes round to preparing for later, the next record may be there.
         _memberProcess.ScheduleDiskOperation(_random.NextInRange(TimeSpan.Zero, PickFlushLatency()), Step);
@@ -103,12 +103,12 @@ internal sealed class SimulatedLogWorker
     private void WaitForWork()
     {
         _isBusy = false;
-        var waitId = ++_lastWaitId;
+        var waitId = ++_latestIdleTimerId;
         if (_worker.WaitTime != Timeout.InfiniteTimeSpan)
         {
             _memberProcess.ScheduleAction(_worker.WaitTime, () =>
             {
-                if (!_isBusy && waitId == _lastWaitId)
+                if (!_isBusy && waitId == _latestIdleTimerId)
                 {
                     Step();
                 }
@@ -116,7 +116,7 @@ internal sealed class SimulatedLogWorker
         }
     }
 
-    private void UpdateCounters()
+    private void UpdateDiskFullCounters()
     {
         _world.Counters.WritesBlockedOnFullDisk += _worker.IsWaitingForDiskSpace && !_wasBlockedOnFullDisk ? 1 : 0;
         _world.Counters.DiskFullEvents += _hadFreeSpace && !_storage.HasFreeSpace ? 1 : 0;

@@ -10,7 +10,7 @@ internal sealed class SimulatedNetwork
 
     public SimulatedNetwork(SimulationWorld world, IReadOnlyList<MemberId> members)
     {
-        Profile = world.Profile.NetworkProfile;
+        CurrentProfile = world.Profile.NetworkProfile;
         foreach (var from in members)
         {
             foreach (var to in members.Where(to => to != from))
@@ -21,7 +21,7 @@ internal sealed class SimulatedNetwork
     }
 
     /// <summary>How the network behaves now.</summary>
-    public NetworkProfile Profile { get; set; }
+    public NetworkProfile CurrentProfile { get; set; }
 
     /// <summary>The link of one direction.</summary>
     public NetworkLink this[MemberId from, MemberId to] => _links[(from, to)];

@@ -11,7 +11,7 @@ internal sealed class SimulatedSnapshotWorker
     private readonly SimulationWorld _world;
     private readonly MemberProcess _memberProcess;
     private readonly SeededRandom _random;
-    private readonly SnapshotJobFactory _snapshotJobs;
+    private readonly SnapshotJobFactory _snapshotJobFactory;
     private readonly Queue<Action> _jobQueue = new();
     private bool _isBusy;
 
@@ -24,14 +24,18 @@ internal sealed class SimulatedSnapshotWorker
     {
         _world = world;
         _memberProcess = process;
-        _random = world.CreateRandom($"snapshots {process.MemberId} {world.Counters.ProcessStarts}");
-        _snapshotJobs = new SnapshotJobFactory(storage, logWorker.ReleaseSegmentsUpTo, OnJobResult);
+        _random = world.CreateNamedRandom($"snapshots {process.MemberId} {world.Counters.ProcessStarts}");
+        _snapshotJobFactory = new SnapshotJobFactory(storage, logWorker.ReleaseSegmentsUpTo, OnJobResult);
     }
 
     /// <summary>Starts what a turn asks for.</summary>
     public void EnqueueJobs(MemberEffects effects)
     {
-        foreach (var job in _snapshotJobs.GetReadJobs(effects).Concat(_snapshotJobs.GetWriteJobs(effects)))
+        foreach (
+            var job in _snapshotJobFactory
+                .GetReadAndScrubJobs(effects)
+                .Concat(_snapshotJobFactory.GetWriteJobs(effects))
+        )
         {
             _jobQueue.Enqueue(job);
         }
@@ -73,11 +77,11 @@ internal sealed class SimulatedSnapshotWorker
                 _memberProcess.LogBackend?.OnSnapshotSaved(saved.Index);
                 _world.Trace.WriteLine($"M{_memberProcess.MemberId} has a snapshot at {saved.Index}");
                 break;
-            case CorruptionInput corruption when _memberProcess.Host.IsDiskCorrupt:
+            case DiskCorruptionFoundInput corruption when _memberProcess.Host.IsDiskCorrupt:
                 counters.CorruptionsWhileRunning++;
                 _world.Trace.WriteLine($"M{_memberProcess.MemberId} writes anew what is damaged: {corruption.Summary}");
                 break;
-            case CorruptionInput corruption:
+            case DiskCorruptionFoundInput corruption:
                 throw new InvariantViolationException(
                     "NoUnexpectedStop",
                     $"M{_memberProcess.MemberId} takes a sound disk for a damaged one: {corruption.Summary}"

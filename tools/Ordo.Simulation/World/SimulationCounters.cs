@@ -3,15 +3,15 @@ namespace Ordo.Simulation;
 /// <summary>What happened how often in a run, to show that the run meant something.</summary>
 internal sealed class SimulationCounters
 {
-    public long Steps;
-    public long Flushes;
-    public long MessagesSent;
-    public long MessagesLost;
-    public long MessagesDuplicated;
-    public long MessagesReordered;
+    public long MemberSteps;
+    public long LogFlushes;
+    public long PeerMessagesSent;
+    public long PeerMessagesLost;
+    public long PeerMessagesDuplicated;
+    public long PeerMessagesReordered;
     public long ProcessStarts;
     public long RestartsFromSnapshot;
-    public long Restores;
+    public long BackupRestores;
     public long RequestsFenced;
     public long LeadersElected;
     public long StopsOnDiskError;
@@ -26,17 +26,17 @@ internal sealed class SimulationCounters
     public long SnapshotsInstalled;
     public long SnapshotInstallFailures;
     public long SegmentsReleased;
-    public long Commands;
+    public long CommandAttempts;
     public long CommandsCompleted;
     public long CommandsUnavailable;
     public long CommandsWithUnknownOutcome;
     public long ResultsReplayed;
-    public long LinearizableReads;
-    public long ReadsCompleted;
+    public long LinearizableReadAttempts;
+    public long LinearizableReadsSucceeded;
     public long LocalReads;
     public long TopicQuotaRejections;
-    public long TopicReads;
-    public long MessagesRead;
+    public long StateReadsServed;
+    public long TopicMessagesRead;
     public long OffsetOutOfRangeReads;
     public long CheckpointsSaved;
     public long CheckpointsLoaded;
@@ -45,7 +45,7 @@ internal sealed class SimulationCounters
     public long ReadsAfterLeaderFault;
 
     /// <summary>The client operations of all kinds.</summary>
-    public long ClientOperations => Commands + LinearizableReads + LocalReads;
+    public long ClientOperations => CommandAttempts + LinearizableReadAttempts + LocalReads;
 
     /// <summary>Adds what another run counted.</summary>
     public void Add(SimulationCounters other)

@@ -78,7 +78,7 @@ internal sealed record SimulationProfile
     public required int MaxAppliedEntriesPerStep { get; init; }
 
     /// <summary>Whether some clients use topics.</summary>
-    public required bool HasTopics { get; init; }
+    public required bool HasTopicClients { get; init; }
 
     /// <summary>Whether the members are updated one by one while clients already ask for topics.</summary>
     public required bool HasRollingUpgrade { get; init; }
@@ -150,7 +150,7 @@ internal sealed record SimulationProfile
             MaxThinkTime = random.NextInRange(TimeSpan.FromMilliseconds(40), TimeSpan.FromMilliseconds(160)),
             MaxPendingCommands = random.NextBool(0.1) ? 3 : 16_384,
             MaxAppliedEntriesPerStep = random.NextBool(0.3) ? (int)random.NextInRange(1, 20) : 4096,
-            HasTopics = random.NextBool(0.5),
+            HasTopicClients = random.NextBool(0.5),
             HasRollingUpgrade = random.NextBool(0.3),
             TopicQuotaBytes = random.NextBool(0.5) ? random.NextInRange(1_500, 8_000) : 1_000_000,
             HasRandomCommandClients = random.NextBool(0.4),
@@ -163,10 +163,10 @@ internal sealed record SimulationProfile
         {
             InitialConfiguration = identity.Configuration!,
             SnapshotIntervalBytes = SnapshotIntervalBytes,
-            ScaleSnapshotInterval = false,
-            SnapshotCatchUpEntries = SnapshotCatchUpEntries,
+            ScaleSnapshotIntervalWithStateSize = false,
+            MaxEntriesRetainedAfterSnapshot = SnapshotCatchUpEntries,
             MaxPendingCommands = MaxPendingCommands,
-            QuotaCapacity = Quotas.Default with { MaxTopicBytes = TopicQuotaBytes },
+            QuotaCapacity = Quotas.Default with { MaxTotalTopicBytes = TopicQuotaBytes },
             MaxForwardedBatchBytes = Math.Max(MaxAppendBytes, MaxCommandBytes),
             RaftOptions = new RaftOptions
             {
@@ -178,13 +178,15 @@ internal sealed record SimulationProfile
                 PreVote = UsePreVote,
                 CheckQuorum = UseCheckQuorum,
                 UseConflictHints = UseConflictHints,
-                FastElectionStagger = FastElectionOnDisconnect ? TimeSpan.FromMilliseconds(30) : TimeSpan.Zero,
+                LeaderDisconnectElectionStagger = FastElectionOnDisconnect
+                    ? TimeSpan.FromMilliseconds(30)
+                    : TimeSpan.Zero,
                 MaxAppendBytes = MaxAppendBytes,
                 MaxInflightAppends = MaxAppendBytes == 1 ? 256 : 16,
                 MaxPersistBatchBytes = SegmentBytes / 4,
                 SnapshotChunkBytes = Math.Max(256, SegmentBytes / 8),
                 MaxAppliedEntriesPerStep = MaxAppliedEntriesPerStep,
-                SnapshotRetryDelay = 2 * MinElectionTimeout,
+                SnapshotDiskFullRetryDelay = 2 * MinElectionTimeout,
             },
         };
 

@@ -6,13 +6,13 @@ namespace Ordo.Simulation;
 /// <summary>What a restored cluster starts with.</summary>
 /// <param name="Configuration">Its first configuration, in which only member 1 votes.</param>
 /// <param name="Backup">Its first state.</param>
-internal sealed record RestoredClusterState(ClusterConfiguration Configuration, InMemoryBackup Backup);
+internal sealed record RestoredClusterInitialState(ClusterConfiguration Configuration, InMemoryBackup Backup);
 
 // The generated workload, and the clusters that are restored from its backups.
 internal sealed partial class SimulationWorld
 {
     private const int RandomCommandClientCount = 2;
-    private const int MaxRestores = 2;
+    private const int BackupRestoreCycleCount = 2;
 
     private static readonly Instant RestoredClusterFaultsEndAt = new(10_000_000);
 
@@ -43,7 +43,7 @@ internal sealed partial class SimulationWorld
 
     private void StartRandomCommandClients(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
     {
-        Checkers.EnableGeneratedCommandChecks(uniquenessChecker, CreateRandom("snapshot checker"), CommandApplied);
+        Checkers.EnableGeneratedCommandChecks(uniquenessChecker, CreateNamedRandom("snapshot checker"), CommandApplied);
         for (var number = 201; number < 201 + RandomCommandClientCount; number++)
         {
             _clients.Add(new RandomCommandClient(this, number, generator));
@@ -56,20 +56,20 @@ internal sealed partial class SimulationWorld
     /// </summary>
     private void RunBackupRestoreCycles(CommandGenerator generator, NumberUniquenessChecker uniquenessChecker)
     {
-        var random = CreateRandom("restores");
+        var random = CreateNamedRandom("restores");
         var lostWorld = this;
-        for (var restore = 1; restore <= MaxRestores; restore++)
+        for (var restore = 1; restore <= BackupRestoreCycleCount; restore++)
         {
             var backup =
                 lostWorld.Backups.Count > 0 && random.NextBool(0.8)
                     ? lostWorld.Backups[random.Next(lostWorld.Backups.Count)]
-                    : new InMemoryBackup(lostWorld.Hosts[0].RunningProcess!.Member!.State);
+                    : new InMemoryBackup(lostWorld.Hosts[0].ProcessWithStartedMember!.Member!.State);
             var state = backup.LoadState();
             Trace.WriteLine($"RESTORE {restore} from the backup at position {state.Position}");
             uniquenessChecker.OnRestore(state);
             var others = MemberIds.Skip(1).Select(member => member.Value);
             var now = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
-            var configuration = ClusterRestore.InitializeState(
+            var configuration = ClusterRestore.ResetStateAndCreateConfiguration(
                 state,
                 MemberIds[0],
                 others,
@@ -84,13 +84,13 @@ internal sealed partial class SimulationWorld
                 BootstrapsByHandshake = false,
                 BootstrapsByClusterName = false,
             };
-            var initialState = new RestoredClusterState(configuration, new InMemoryBackup(state));
+            var initialState = new RestoredClusterInitialState(configuration, new InMemoryBackup(state));
             var restored = new SimulationWorld(random.NextUInt64(), profile, _traceSink, restored: initialState)
             {
                 CommandApplied = CommandApplied,
             };
             if (
-                InvariantViolationException.RunAndCatch(() =>
+                InvariantViolationException.RunAndCaptureViolation(() =>
                     restored.RunRestoredCluster(initialState, generator, uniquenessChecker)
                 ) is
                 { } violation
@@ -103,7 +103,7 @@ internal sealed partial class SimulationWorld
                 );
             }
 
-            Counters.Restores++;
+            Counters.BackupRestores++;
             Counters.RequestsFenced += restored.Counters.RequestsFenced;
             lostWorld = restored;
         }
@@ -111,7 +111,7 @@ internal sealed partial class SimulationWorld
 
     /// <summary>Runs a restored cluster, whose other members join with empty directories while faults strike.</summary>
     private void RunRestoredCluster(
-        RestoredClusterState initialState,
+        RestoredClusterInitialState initialState,
         CommandGenerator generator,
         NumberUniquenessChecker uniquenessChecker
     )
@@ -125,12 +125,12 @@ internal sealed partial class SimulationWorld
             Profile.CreateWalOptions(),
             (uint)_random.NextUInt64()
         );
-        MemberProcess.SaveIdentity(firstHost.Disk, identity);
+        MemberProcess.SaveDirectoryIdentity(firstHost.Disk, identity);
         foreach (var host in Hosts)
         {
             if (host != firstHost)
             {
-                host.ReplaceDisk();
+                host.KillProcessAndReplaceDisk();
             }
 
             host.StartProcessAfter(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(2)));

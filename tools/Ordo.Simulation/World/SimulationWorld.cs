@@ -17,7 +17,7 @@ internal sealed partial class SimulationWorld
     private static readonly Instant FaultsStartAt = new(1_500_000);
     private static readonly Instant FaultsEndAt = new(50_000_000);
     private static readonly Instant DiskHangStartsAt = new(52_000_000);
-    private static readonly Instant LoadEndsAt = new(58_000_000);
+    private static readonly Instant DiskHangEndsAt = new(58_000_000);
     private static readonly Instant EarliestEndTime = new(60_000_000);
     private static readonly TimeSpan ConvergenceTimeout = TimeSpan.FromSeconds(40);
 
@@ -29,7 +29,7 @@ internal sealed partial class SimulationWorld
     private long _lastAttemptId;
 
     public SimulationWorld(ulong seed, string? theme = null, TextWriter? trace = null)
-        : this(seed, SimulationProfile.CreateRandom(CreateRandom(seed, "profile"), theme), trace) { }
+        : this(seed, SimulationProfile.CreateRandom(CreateNamedRandom(seed, "profile"), theme), trace) { }
 
     /// <param name="backendFactory">
     /// Connects a member that has read its directory to what orders in the place of the members.
@@ -40,13 +40,13 @@ internal sealed partial class SimulationWorld
         SimulationProfile profile,
         TextWriter? trace = null,
         Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? backendFactory = null,
-        RestoredClusterState? restored = null
+        RestoredClusterInitialState? restored = null
     )
     {
         LogBackendFactory = backendFactory;
         _seed = seed;
         _traceSink = trace;
-        _random = CreateRandom("world");
+        _random = CreateNamedRandom("world");
         Trace = new SimulationTrace(trace, EventQueue);
         Profile = profile;
         MemberIds = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
@@ -96,7 +96,7 @@ internal sealed partial class SimulationWorld
     public ClusterObserver Observer { get; }
 
     /// <summary>When a client last got the result of a command.</summary>
-    public Instant LastResponseAt { get; set; }
+    public Instant LastCommandResultAt { get; set; }
 
     /// <summary>From here on no client begins anything new.</summary>
     public Instant ClientsStopAt { get; private set; } = Instant.DistantFuture;
@@ -105,7 +105,7 @@ internal sealed partial class SimulationWorld
     public SimulatedHost GetHost(MemberId member) => Hosts[member.Value - 1];
 
     /// <summary>Random numbers of one part of the world: more draws elsewhere change nothing here.</summary>
-    public SeededRandom CreateRandom(string streamName) => CreateRandom(_seed, streamName);
+    public SeededRandom CreateNamedRandom(string streamName) => CreateNamedRandom(_seed, streamName);
 
     /// <summary>The way between a client and a member, one direction.</summary>
     public TimeSpan PickClientNetworkDelay() =>
@@ -135,14 +135,14 @@ internal sealed partial class SimulationWorld
         BootstrapCluster();
         StartClients();
         var uniquenessChecker = new NumberUniquenessChecker();
-        var generator = new CommandGenerator(CreateRandom("generated commands"), uniquenessChecker);
+        var generator = new CommandGenerator(CreateNamedRandom("generated commands"), uniquenessChecker);
         if (Profile.HasRandomCommandClients)
         {
             StartRandomCommandClients(generator, uniquenessChecker);
         }
 
         FaultScheduler.ScheduleFaults(FaultsStartAt, FaultsEndAt);
-        if (LogBackendFactory is null && CreateRandom("members").NextBool(0.4))
+        if (LogBackendFactory is null && CreateNamedRandom("members").NextBool(0.4))
         {
             MembershipFaults.ScheduleFaults(FaultsStartAt, FaultsEndAt);
         }
@@ -177,14 +177,16 @@ internal sealed partial class SimulationWorld
     {
         if (LogBackendFactory is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
         {
-            foreach (var identity in BootstrapMachine.CreateDirectoryIdentities(NewGuid(), MemberIds, NewGuid))
+            foreach (var identity in BootstrapMachine.CreateBootstrappedIdentities(NewGuid(), MemberIds, NewGuid))
             {
-                MemberProcess.SaveIdentity(GetHost(identity.Member).Disk, identity);
+                MemberProcess.SaveDirectoryIdentity(GetHost(identity.Member).Disk, identity);
             }
         }
 
         foreach (
-            var host in Profile.HasTopics && Profile.HasRollingUpgrade && !Profile.BootstrapsByClusterName ? Hosts : []
+            var host in Profile.HasTopicClients && Profile.HasRollingUpgrade && !Profile.BootstrapsByClusterName
+                ? Hosts
+                : []
         )
         {
             host.InstallVersionWithFeatureLevel(FeatureLevel.Initial);
@@ -216,7 +218,7 @@ internal sealed partial class SimulationWorld
             _clients.Add(client);
         }
 
-        if (Profile.HasTopics)
+        if (Profile.HasTopicClients)
         {
             var next = Profile.ClientCount + 1;
             _clients.AddRange([
@@ -227,7 +229,7 @@ internal sealed partial class SimulationWorld
             ]);
         }
 
-        if (CreateRandom("documents").NextBool(0.4))
+        if (CreateNamedRandom("documents").NextBool(0.4))
         {
             _clients.AddRange(Enumerable.Range(101, 3).Select(number => new DocumentNumberingClient(this, number)));
         }
@@ -274,7 +276,7 @@ internal sealed partial class SimulationWorld
     /// </summary>
     private void CheckProgressWithHungDisk()
     {
-        var until = EventQueue.Now + (LoadEndsAt - DiskHangStartsAt);
+        var until = EventQueue.Now + (DiskHangEndsAt - DiskHangStartsAt);
         if (MemberIds.Count < 3)
         {
             RunUntil(until);
@@ -286,13 +288,13 @@ internal sealed partial class SimulationWorld
         var heal = kind.Inject(context);
         if (!Hosts.Any(host => host.IsDiskHung))
         {
-            context.LeaderHost?.RunningProcess!.TransferLeadership();
+            context.LeaderHost?.ProcessWithStartedMember!.TransferLeadership();
         }
 
         RunUntil(until);
         LivenessChecker.CheckProgressDuringFault(
             kind.Name,
-            EventQueue.Now - LastResponseAt,
+            EventQueue.Now - LastCommandResultAt,
             Profile.MinElectionTimeout
         );
         heal?.Invoke();
@@ -320,19 +322,19 @@ internal sealed partial class SimulationWorld
         var deadline = EventQueue.Now + ConvergenceTimeout;
         while (
             EventQueue.Now < deadline
-            && !Checkers.LivenessChecker.HasConverged(CountUnfinishedWork(), GetAppliedIndexes())
+            && !Checkers.LivenessChecker.HasConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes())
         )
         {
             RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
         }
 
-        Checkers.LivenessChecker.CheckConverged(CountUnfinishedWork(), GetAppliedIndexes());
+        Checkers.LivenessChecker.CheckConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes());
     }
 
     /// <summary>Each member has every message that is kept, up to the last one.</summary>
     private void CheckFinalTopics()
     {
-        foreach (var topics in Hosts.Select(host => host.RunningProcess!.Member!.State.Topics))
+        foreach (var topics in Hosts.Select(host => host.ProcessWithStartedMember!.Member!.State.Topics))
         {
             foreach (
                 var topic in topics
@@ -342,7 +344,7 @@ internal sealed partial class SimulationWorld
                     )
             )
             {
-                var cursor = new TopicCursor(topic.Id, topic.FirstOffset);
+                var cursor = new TopicCursor(topic.Id, topic.FirstRetainedOffset);
                 while (topics.ReadPage(topic.Name, cursor) is { } page)
                 {
                     Checkers.TopicReadChecker.CheckPage(cursor, page);
@@ -358,7 +360,7 @@ internal sealed partial class SimulationWorld
     {
         foreach (
             var state in Hosts
-                .Select(host => host.RunningProcess!.Member!.State)
+                .Select(host => host.ProcessWithStartedMember!.Member!.State)
                 .Where(state => state.Registers.DescribeRegister(DocumentNumberingClient.RegisterName) is not null)
         )
         {
@@ -376,11 +378,12 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    private static SeededRandom CreateRandom(ulong seed, string streamName) =>
+    private static SeededRandom CreateNamedRandom(ulong seed, string streamName) =>
         new(Hash64.Compute(Encoding.UTF8.GetBytes(streamName), seed));
 
-    private int CountUnfinishedWork() => _clients.Count(client => !client.IsDone) + MembershipFaults.ActiveFaultCount;
+    private int CountActiveClientsAndMemberFaults() =>
+        _clients.Count(client => !client.HasStopped) + MembershipFaults.ActiveFaultCount;
 
     private List<Raft.LogIndex?> GetAppliedIndexes() =>
-        [.. Hosts.Select(host => host.RunningProcess?.Member?.AppliedIndex)];
+        [.. Hosts.Select(host => host.ProcessWithStartedMember?.Member?.AppliedIndex)];
 }

@@ -31,5 +31,5 @@ internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
 
     /// <summary>The patch, a unified diff against the root of the repository.</summary>
     public string PatchPath =>
-        Path.Combine(Repository.Root, "tools", "Ordo.Simulator", "InjectedBugs", Name + ".patch");
+        Path.Combine(RepositoryPaths.Root, "tools", "Ordo.Simulator", "InjectedBugs", Name + ".patch");
 }

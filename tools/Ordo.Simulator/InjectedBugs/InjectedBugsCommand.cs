@@ -17,7 +17,7 @@ internal static partial class InjectedBugsCommand
     private const int RegexTimeoutMs = 60_000;
 
     /// <summary>Far more seeds than any of the bugs needs.</summary>
-    private const int MaxSeeds = 400;
+    private const int MaxSeedsPerBug = 400;
 
     /// <summary>
     /// Runs the command. 0: every bug was caught; 1: one was not, or does not apply any more; 2: there is none of
@@ -54,24 +54,24 @@ internal static partial class InjectedBugsCommand
 
         var caught = tree.BuildSimulator() is { } error
             ? ReportFailure(output, bug, $"NOT BUILT:\n{error}")
-            : RunSeeds(tree, bug, output);
+            : RunSeedsUntilBugIsCaught(tree, bug, output);
         tree.ApplyPatch(bug.PatchPath, reverse: true);
         return caught;
     }
 
-    private static bool RunSeeds(TemporarySourceTree tree, InjectedBug bug, TextWriter output)
+    private static bool RunSeedsUntilBugIsCaught(TemporarySourceTree tree, InjectedBug bug, TextWriter output)
     {
         var stopwatch = Stopwatch.StartNew();
         string[] theme = bug.FaultThemeName is null ? [] : ["--theme", bug.FaultThemeName];
         tree.RunProgram(
-            tree.SimulatorPath,
-            ["simulate", "--seeds", $"{MaxSeeds}", "--seed", "1", "--stop-at-failure", .. theme],
+            tree.SimulatorExecutablePath,
+            ["simulate", "--seeds", $"{MaxSeedsPerBug}", "--seed", "1", "--stop-at-failure", .. theme],
             out var lines
         );
         var match = FailedSeedRegex().Match(lines);
         if (!match.Success)
         {
-            return ReportFailure(output, bug, $"NOT CAUGHT in {MaxSeeds} seeds");
+            return ReportFailure(output, bug, $"NOT CAUGHT in {MaxSeedsPerBug} seeds");
         }
 
         var seed = ulong.Parse(match.Groups["seed"].Value);

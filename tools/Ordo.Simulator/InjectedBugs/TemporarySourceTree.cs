@@ -26,12 +26,12 @@ internal sealed class TemporarySourceTree : IDisposable
     {
         foreach (var name in CopiedPaths)
         {
-            CopyRecursively(Path.Combine(Repository.Root, name), Path.Combine(_rootDirectory, name));
+            CopyRecursively(Path.Combine(RepositoryPaths.Root, name), Path.Combine(_rootDirectory, name));
         }
     }
 
     /// <summary>The simulator, once it is built.</summary>
-    public string SimulatorPath =>
+    public string SimulatorExecutablePath =>
         Path.Combine(_rootDirectory, "artifacts", "bin", "Ordo.Simulator", "release", "Ordo.Simulator");
 
     /// <summary>Applies a patch, or takes it back. False when it does not fit.</summary>

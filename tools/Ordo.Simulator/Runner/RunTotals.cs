@@ -10,10 +10,10 @@ internal sealed class RunTotals
     private const int MinSeedsForCoverageCheck = 100;
 
     /// <summary>Events without which a run shows too little.</summary>
-    public static readonly string[] RequiredCounterNames =
+    public static readonly string[] RequiredNonZeroCounterNames =
     [
         nameof(SimulationCounters.RestartsFromSnapshot),
-        nameof(SimulationCounters.Restores),
+        nameof(SimulationCounters.BackupRestores),
         nameof(SimulationCounters.RequestsFenced),
         nameof(SimulationCounters.ReadsDuringLeaderFault),
         nameof(SimulationCounters.ReadsAfterLeaderFault),
@@ -23,7 +23,7 @@ internal sealed class RunTotals
         nameof(SimulationCounters.SegmentsReleased),
         nameof(SimulationCounters.CommandsUnavailable),
         nameof(SimulationCounters.CommandsWithUnknownOutcome),
-        nameof(SimulationCounters.MessagesRead),
+        nameof(SimulationCounters.TopicMessagesRead),
         nameof(SimulationCounters.OffsetOutOfRangeReads),
         nameof(SimulationCounters.CheckpointsLoaded),
         nameof(SimulationCounters.NumbersArchived),
@@ -34,13 +34,13 @@ internal sealed class RunTotals
     private readonly Lock _lock = new();
     private readonly SimulationCounters _counters = new();
     private readonly Dictionary<string, long> _faultCounts = [];
-    private readonly Dictionary<string, int> _violationCounts = [];
+    private readonly Dictionary<string, int> _violationCountsByChecker = [];
     private readonly Stopwatch _stopwatch = Stopwatch.StartNew();
     private TimeSpan _simulatedTime;
     private TimeSpan _lastProgressReportAt;
 
     /// <summary>How many seeds have ended.</summary>
-    public int SeedCount { get; private set; }
+    public int CompletedSeedCount { get; private set; }
 
     /// <summary>How many of them broke a promise.</summary>
     public int FailedSeedCount { get; private set; }
@@ -68,7 +68,7 @@ internal sealed class RunTotals
     {
         lock (_lock)
         {
-            SeedCount++;
+            CompletedSeedCount++;
             _simulatedTime += run.SimulatedTime;
             _counters.Add(run.Counters);
             foreach (var (kind, count) in run.FaultCounts)
@@ -79,7 +79,8 @@ internal sealed class RunTotals
             if (run.Violation is { } violation)
             {
                 FailedSeedCount++;
-                _violationCounts[violation.CheckerName] = _violationCounts.GetValueOrDefault(violation.CheckerName) + 1;
+                _violationCountsByChecker[violation.CheckerName] =
+                    _violationCountsByChecker.GetValueOrDefault(violation.CheckerName) + 1;
             }
         }
     }
@@ -89,19 +90,19 @@ internal sealed class RunTotals
     /// have happened by now and have not.
     /// </summary>
     public IReadOnlyList<string> GetMissingCoverage() =>
-        SeedCount < MinSeedsForCoverageCheck
+        CompletedSeedCount < MinSeedsForCoverageCheck
             ? []
             :
             [
                 .. FaultKind.All.Select(kind => kind.Name).Where(name => !_faultCounts.ContainsKey(name)),
                 .. _counters
                     .GetAll()
-                    .Where(counter => counter.Count == 0 && RequiredCounterNames.Contains(counter.Name))
+                    .Where(counter => counter.Count == 0 && RequiredNonZeroCounterNames.Contains(counter.Name))
                     .Select(counter => counter.Name),
             ];
 
     /// <summary>Whether those who wait have heard nothing for a while; asking counts as telling them.</summary>
-    public bool ShouldReportProgress()
+    public bool TryClaimProgressReport()
     {
         lock (_lock)
         {
@@ -113,7 +114,7 @@ internal sealed class RunTotals
 
     /// <summary>One line for people who wait.</summary>
     public string FormatProgress() =>
-        $"{SeedCount} seeds, {FailedSeedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, {SpeedupOverRealTime:F0} × real time";
+        $"{CompletedSeedCount} seeds, {FailedSeedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, {SpeedupOverRealTime:F0} × real time";
 
     /// <summary>Everything, as lines.</summary>
     public IEnumerable<string> FormatReport()
@@ -130,12 +131,12 @@ internal sealed class RunTotals
             yield return $"  {name, -30} {count, 12}";
         }
 
-        foreach (var (checker, count) in _violationCounts)
+        foreach (var (checker, count) in _violationCountsByChecker)
         {
             yield return $"FAILED {checker} {count}";
         }
 
-        yield return $"{SeedCount} seeds, {FailedSeedCount} failed, {_counters.ClientOperations} operations, {_faultCounts.Values.Sum()} faults, "
+        yield return $"{CompletedSeedCount} seeds, {FailedSeedCount} failed, {_counters.ClientOperations} operations, {_faultCounts.Values.Sum()} faults, "
             + $"{SimulatedTime.TotalHours:F2} simulated hours in {Elapsed.TotalSeconds:F1} s: {SpeedupOverRealTime:F0} × real time";
     }
 }

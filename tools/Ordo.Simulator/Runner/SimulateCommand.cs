@@ -41,8 +41,8 @@ internal static class SimulateCommand
             {
                 var run = RunSeed(options, options.FirstSeed + (ulong)number, output);
                 totals.Add(run);
-                Volatile.Write(ref stop, stop || (options.StopsAtFailure && run.Violation is not null));
-                if (totals.ShouldReportProgress())
+                Volatile.Write(ref stop, stop || (options.StopsAtFirstFailure && run.Violation is not null));
+                if (totals.TryClaimProgressReport())
                 {
                     Console.Error.WriteLine(totals.FormatProgress());
                 }
@@ -68,7 +68,7 @@ internal static class SimulateCommand
         var run = options.WritesTrace
             ? RunWithTrace(options, seed, output)
             : SimulationResult.RunSeed(seed, options.FaultThemeName);
-        if (run.Violation is not null && !options.WritesTrace && !options.StopsAtFailure)
+        if (run.Violation is not null && !options.WritesTrace && !options.StopsAtFirstFailure)
         {
             ReplayFailedSeed(options, run, output);
         }
@@ -99,7 +99,7 @@ internal static class SimulateCommand
 
     private static SimulationResult RunWithTrace(SimulateOptions options, ulong seed, TextWriter output)
     {
-        var file = Path.Combine(Repository.CreateArtifactsDirectory("simulator"), $"seed-{seed}.txt");
+        var file = Path.Combine(RepositoryPaths.CreateArtifactsDirectory("simulator"), $"seed-{seed}.txt");
         using var trace = new StreamWriter(file);
         var run = SimulationResult.RunSeed(seed, options.FaultThemeName, trace);
         TextWriter.Synchronized(output).WriteLine($"  trace: {file}");

@@ -24,7 +24,7 @@ internal sealed record SimulateOptions
     public bool WritesTrace { get; init; }
 
     /// <summary>Whether the first failure ends the run.</summary>
-    public bool StopsAtFailure { get; init; }
+    public bool StopsAtFirstFailure { get; init; }
 
     /// <summary>Reads the command line; null and one line on what is wrong when it cannot be read.</summary>
     public static SimulateOptions? TryParse(ReadOnlySpan<string> args, out string error)
@@ -54,7 +54,7 @@ internal sealed record SimulateOptions
                     options = options with { WritesTrace = true };
                     break;
                 case "--stop-at-failure":
-                    options = options with { StopsAtFailure = true };
+                    options = options with { StopsAtFirstFailure = true };
                     break;
                 default:
                     error =

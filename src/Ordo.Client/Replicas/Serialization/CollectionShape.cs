@@ -42,7 +42,7 @@ internal sealed record CollectionShape
     /// For a hash table, finds the item whose key equals that of a given item. The result is null if the collection
     /// has no such item. The property is null for collections whose order is defined.
     /// </summary>
-    public Func<object, Func<object?, object?>>? CreateItemLookup { get; init; }
+    public Func<object, Func<object?, object?>>? CreateItemLookupByKey { get; init; }
 
     /// <summary>Whether a lookup in a set or dictionary finds one of its own items.</summary>
     public Func<object, object?, bool>? ContainsItem { get; init; }
@@ -152,7 +152,7 @@ internal sealed record CollectionShape
                 comparer => new(comparer)
             ) with
             {
-                CreateItemLookup = null,
+                CreateItemLookupByKey = null,
             },
             [typeof(SortedDictionary<TKey, TValue>)] = ForSortedMap<SortedDictionary<TKey, TValue>>(
                 map => map.Comparer,
@@ -243,7 +243,7 @@ internal sealed record CollectionShape
         Func<TCollection, T, TCollection> add
     ) => (empty, items) => items.Aggregate((TCollection)empty, (result, item) => add(result, (T)item!))!;
 
-    private static CollectionShape ForKeyed<TCollection, T>()
+    private static CollectionShape ForSetOrDictionary<TCollection, T>()
         where TCollection : ICollection<T> =>
         ForMutable<TCollection, T>((collection, item) => collection.Add(item)) with
         {
@@ -255,7 +255,7 @@ internal sealed record CollectionShape
         Func<IComparer<TKey>?, TCollection> create
     )
         where TCollection : ICollection<T> =>
-        ForKeyed<TCollection, T>().WithComparer(getComparer, create, (IComparer<TKey>)Comparer<TKey>.Default);
+        ForSetOrDictionary<TCollection, T>().WithComparer(getComparer, create, (IComparer<TKey>)Comparer<TKey>.Default);
 
     private static CollectionShape ForHashed<TCollection, T, TKey>(
         Func<TCollection, IEqualityComparer<TKey>> getComparer,
@@ -263,10 +263,10 @@ internal sealed record CollectionShape
         Func<T, TKey> getKey
     )
         where TCollection : ICollection<T> =>
-        ForKeyed<TCollection, T>()
+        ForSetOrDictionary<TCollection, T>()
             .WithComparer(getComparer, create, (IEqualityComparer<TKey>)EqualityComparer<TKey>.Default) with
         {
-            CreateItemLookup = collection =>
+            CreateItemLookupByKey = collection =>
             {
                 var byKey = ((TCollection)collection).ToLookup(getKey, getComparer((TCollection)collection));
                 return other => other is T item ? byKey[getKey(item)].Cast<object?>().FirstOrDefault() : null;

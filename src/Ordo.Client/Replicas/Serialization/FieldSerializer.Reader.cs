@@ -8,7 +8,7 @@ internal sealed partial class FieldSerializer
     private sealed class ObjectGraphReader(FieldSerializer serializer)
     {
         // A level of the graph takes up to two levels of JSON: an object, and the array of its items.
-        private static readonly JsonDocumentOptions Options = new() { MaxDepth = (2 * MaxDepth) + 4 };
+        private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = (2 * MaxDepth) + 4 };
 
         private readonly Dictionary<int, object> _objectsById = [];
         private readonly Dictionary<string, Type?> _typesByName = [];
@@ -18,7 +18,7 @@ internal sealed partial class FieldSerializer
 
         public object? Read(ReadOnlyMemory<byte> data)
         {
-            using var document = JsonDocument.Parse(data, Options);
+            using var document = JsonDocument.Parse(data, DocumentOptions);
             var root = ReadValue(document.RootElement[0], serializer._rootType, owner: null);
             foreach (var postponed in document.RootElement.EnumerateArray().Skip(1))
             {
@@ -83,12 +83,15 @@ internal sealed partial class FieldSerializer
                 var name = property.GetString()!;
                 if (!_typesByName.TryGetValue(name, out var found))
                 {
-                    if (_typesByName.Count == MaxTypes)
+                    if (_typesByName.Count == MaxTypesPerCheckpoint)
                     {
-                        throw CreateDeserializationException(owner, $"the checkpoint names more than {MaxTypes} types");
+                        throw CreateDeserializationException(
+                            owner,
+                            $"the checkpoint names more than {MaxTypesPerCheckpoint} types"
+                        );
                     }
 
-                    _typesByName[name] = found = serializer.FindType(name);
+                    _typesByName[name] = found = serializer.ResolveAllowedType(name);
                 }
 
                 type = found
@@ -128,7 +131,7 @@ internal sealed partial class FieldSerializer
             }
 
             var arguments = new object?[collection.ConstructorArgumentTypes.Length];
-            if (json.TryGetProperty(ArgumentsPropertyName, out var savedArguments))
+            if (json.TryGetProperty(ConstructorArgumentsPropertyName, out var savedArguments))
             {
                 arguments =
                 [

@@ -9,10 +9,11 @@ internal sealed partial class FieldSerializer
     /// <summary>The names of the types that have been written. A name is null if it would not be found again.</summary>
     private readonly ConcurrentDictionary<Type, string?> _typeNames = new();
 
-    private string? GetTypeName(Type type) =>
+    private string? GetResolvableTypeName(Type type) =>
         _typeNames.GetOrAdd(
             type,
-            static (type, serializer) => serializer.FindType(type.ToString()) == type ? type.ToString() : null,
+            static (type, serializer) =>
+                serializer.ResolveAllowedType(type.ToString()) == type ? type.ToString() : null,
             this
         );
 
@@ -70,11 +71,11 @@ internal sealed partial class FieldSerializer
             }
 
             json.WriteStartObject();
-            if (!shape.HasReferenceIdentity || !TryWriteReference(value, shape, owner))
+            if (!shape.HasReferenceIdentity || !WriteReferenceOrAssignId(value, shape, owner))
             {
                 if (!isDeclaredType)
                 {
-                    var name = serializer.GetTypeName(shape.Type)
+                    var name = serializer.GetResolvableTypeName(shape.Type)
                         ?? throw CreateUnsupportedException(
                             owner,
                             shape,
@@ -90,7 +91,7 @@ internal sealed partial class FieldSerializer
         }
 
         /// <summary>Refers to an object that the reader already has. Otherwise, gives the object an ID.</summary>
-        private bool TryWriteReference(object value, TypeShape shape, StateField? owner)
+        private bool WriteReferenceOrAssignId(object value, TypeShape shape, StateField? owner)
         {
             if (_objectIds.TryGetValue(value, out var id))
             {
@@ -100,7 +101,7 @@ internal sealed partial class FieldSerializer
 
             if (serializer._staticNamesByInstance.TryGetValue(value, out var name))
             {
-                if (shape.Fields.All(IsReadOnlyScalar))
+                if (shape.SerializedFields.All(IsReadOnlyScalar))
                 {
                     json.WriteString(StaticInstancePropertyName, name);
                     return true;
@@ -148,7 +149,7 @@ internal sealed partial class FieldSerializer
             var arguments = collection.GetConstructorArguments(value);
             if (arguments.Any(argument => argument is not null))
             {
-                json.WriteStartArray(ArgumentsPropertyName);
+                json.WriteStartArray(ConstructorArgumentsPropertyName);
                 foreach (var (argument, type) in arguments.Zip(collection.ConstructorArgumentTypes))
                 {
                     WriteValue(argument, type, owner, depth + 1);
@@ -168,9 +169,9 @@ internal sealed partial class FieldSerializer
 
         private void WriteFields(object value, TypeShape shape, StateField? owner, int depth)
         {
-            foreach (var field in shape.Fields)
+            foreach (var field in shape.SerializedFields)
             {
-                json.WritePropertyName(field.Name);
+                json.WritePropertyName(field.SerializedName);
                 WriteValue(
                     field.FieldInfo.GetValue(value),
                     field.FieldInfo.FieldType,
@@ -193,6 +194,6 @@ internal sealed partial class FieldSerializer
         }
 
         private NotSupportedException CreateUnsupportedException(StateField? owner, TypeShape shape, string reason) =>
-            new(serializer.FormatError(owner, shape.Type, reason));
+            new(serializer.FormatUnsupportedTypeError(owner, shape.Type, reason));
     }
 }

@@ -16,7 +16,7 @@ internal sealed partial class FieldSerializer
     private const string StaticInstancePropertyName = "$static";
     private const string TypePropertyName = "$type";
     private const string ValuePropertyName = "$value";
-    private const string ArgumentsPropertyName = "$arguments";
+    private const string ConstructorArgumentsPropertyName = "$arguments";
     private const string ItemsPropertyName = "$items";
 
     /// <summary>Objects below this depth are written after the root, so that long chains need no deep stack.</summary>
@@ -26,7 +26,7 @@ internal sealed partial class FieldSerializer
     private const int MaxDepth = 256;
 
     /// <summary>The limit for the types that one checkpoint names. The runtime never unloads a type.</summary>
-    private const int MaxTypes = 1000;
+    private const int MaxTypesPerCheckpoint = 1000;
 
     private const int MaxTypeNameLength = 2000;
 
@@ -44,7 +44,7 @@ internal sealed partial class FieldSerializer
     ];
 
     private readonly Type _rootType;
-    private readonly HashSet<Assembly> _assemblies = [.. FrameworkAssemblies];
+    private readonly HashSet<Assembly> _allowedAssemblies = [.. FrameworkAssemblies];
     private readonly HashSet<Type> _visitedTypes = [];
     private readonly Dictionary<string, object> _staticInstancesByName = [];
     private readonly Dictionary<object, string> _staticNamesByInstance = new(ReferenceEqualityComparer.Instance);
@@ -54,12 +54,12 @@ internal sealed partial class FieldSerializer
     public FieldSerializer(Type rootType, Assembly applicationAssembly)
     {
         _rootType = rootType;
-        _assemblies.Add(applicationAssembly);
+        _allowedAssemblies.Add(applicationAssembly);
         RegisterAndValidateType(rootType, owner: null);
     }
 
     /// <summary>Names the first field whose declared type cannot be saved, or is null.</summary>
-    public string? ValidationError { get; private set; }
+    public string? UnsupportedTypeError { get; private set; }
 
     /// <exception cref="NotSupportedException">A value cannot be saved. The message names its field.</exception>
     public byte[] Serialize(object? value) => ObjectGraphWriter.Write(this, value);
@@ -77,17 +77,17 @@ internal sealed partial class FieldSerializer
 
         if (shape.UnsupportedReason is { } reason)
         {
-            ValidationError ??= FormatError(owner, shape.Type, reason);
+            UnsupportedTypeError ??= FormatUnsupportedTypeError(owner, shape.Type, reason);
             return;
         }
 
-        _assemblies.Add(shape.Type.Assembly);
-        foreach (var field in shape.Fields)
+        _allowedAssemblies.Add(shape.Type.Assembly);
+        foreach (var field in shape.SerializedFields)
         {
             RegisterAndValidateType(field.FieldInfo.FieldType, field.GetFieldForErrorMessage(owner));
         }
 
-        foreach (var related in GetRelatedTypes(shape))
+        foreach (var related in GetItemOrImplementationTypes(shape))
         {
             RegisterAndValidateType(related, owner);
         }
@@ -98,13 +98,13 @@ internal sealed partial class FieldSerializer
             currentType = currentType.BaseType
         )
         {
-            _assemblies.Add(currentType.Assembly);
+            _allowedAssemblies.Add(currentType.Assembly);
             RegisterStaticInstances(currentType);
         }
     }
 
     /// <summary>Returns the types of a collection's items, or the implementations of an abstract type.</summary>
-    private static IEnumerable<Type> GetRelatedTypes(TypeShape shape)
+    private static IEnumerable<Type> GetItemOrImplementationTypes(TypeShape shape)
     {
         if (shape.CollectionShape is { } collection)
         {
@@ -155,7 +155,7 @@ internal sealed partial class FieldSerializer
         }
     }
 
-    private Type? FindType(string name)
+    private Type? ResolveAllowedType(string name)
     {
         if (name.Length > MaxTypeNameLength || !TypeName.TryParse(name, out _, TypeNameLimits))
         {
@@ -166,12 +166,12 @@ internal sealed partial class FieldSerializer
             name,
             assemblyResolver: _ => null,
             typeResolver: (_, part, _) =>
-                _assemblies.Select(assembly => assembly.GetType(part)).FirstOrDefault(type => type is not null),
+                _allowedAssemblies.Select(assembly => assembly.GetType(part)).FirstOrDefault(type => type is not null),
             throwOnError: false
         );
     }
 
-    private string FormatError(StateField? owner, Type type, string reason) =>
+    private string FormatUnsupportedTypeError(StateField? owner, Type type, string reason) =>
         $"{owner?.ToString() ?? TypeShape.FormatTypeName(_rootType)} cannot be saved because of its type "
         + $"{TypeShape.FormatTypeName(type)}: {reason}. Change the type, mark the field [NonSerialized] if it is not state, "
         + "or supply an IReplicaSerializer.";

@@ -9,7 +9,7 @@ namespace Ordo.Client;
 /// <summary>The framework types that are saved as one JSON value. That value is never a JSON object.</summary>
 internal static class ScalarSerializer
 {
-    private static readonly Dictionary<string, StringComparer> StringComparers = new()
+    private static readonly Dictionary<string, StringComparer> StringComparersByName = new()
     {
         [nameof(StringComparer.Ordinal)] = StringComparer.Ordinal,
         [nameof(StringComparer.OrdinalIgnoreCase)] = StringComparer.OrdinalIgnoreCase,
@@ -17,12 +17,12 @@ internal static class ScalarSerializer
         [nameof(StringComparer.InvariantCultureIgnoreCase)] = StringComparer.InvariantCultureIgnoreCase,
     };
 
-    private static readonly JsonSerializerOptions Options = new()
+    private static readonly JsonSerializerOptions JsonOptions = new()
     {
         NumberHandling = JsonNumberHandling.AllowNamedFloatingPointLiterals,
         Converters =
         {
-            new ExactStringConverter(),
+            new LosslessStringConverter(),
             new TextConverter<char>(value => value.ToString(), char.Parse),
             new TextConverter<DateTime>(FormatDateTime, ParseDateTime),
             new TextConverter<BigInteger>(
@@ -31,7 +31,7 @@ internal static class ScalarSerializer
             ),
             new TextConverter<JsonElement>(FormatJsonElement, text => text == "" ? default : JsonElement.Parse(text)),
             new TextConverter<StringBuilder>(value => value.ToString(), text => new StringBuilder(text)),
-            new TextConverter<StringComparer>(FormatStringComparer, name => StringComparers[name]),
+            new TextConverter<StringComparer>(FormatStringComparer, name => StringComparersByName[name]),
             new TextConverter<ReferenceEqualityComparer>(_ => "", _ => ReferenceEqualityComparer.Instance),
             new TextConverter<Lock>(_ => "", _ => new Lock()),
         },
@@ -52,9 +52,9 @@ internal static class ScalarSerializer
         type == typeof(byte[]) || type == typeof(StringBuilder) || type == typeof(Lock);
 
     public static void Write(Utf8JsonWriter writer, object value, Type type) =>
-        JsonSerializer.Serialize(writer, value, type, Options);
+        JsonSerializer.Serialize(writer, value, type, JsonOptions);
 
-    public static object? Read(JsonElement json, Type type) => json.Deserialize(type, Options);
+    public static object? Read(JsonElement json, Type type) => json.Deserialize(type, JsonOptions);
 
     /// <summary>Compares two scalars, including details that their own <c>Equals</c> ignores.</summary>
     public static bool AreEqual(object left, object right) =>
@@ -86,7 +86,7 @@ internal static class ScalarSerializer
         value.ValueKind == JsonValueKind.Undefined ? "" : value.GetRawText();
 
     private static string FormatStringComparer(StringComparer comparer) =>
-        StringComparers.FirstOrDefault(known => known.Value.Equals(comparer)).Key
+        StringComparersByName.FirstOrDefault(known => known.Value.Equals(comparer)).Key
         ?? throw new NotSupportedException("Only the ordinal and invariant string comparers are supported.");
 
     private sealed class TextConverter<T>(Func<T, string> format, Func<string, T> parse) : JsonConverter<T>
@@ -101,7 +101,7 @@ internal static class ScalarSerializer
     /// <summary>
     /// Writes a string with an unpaired surrogate, which UTF-8 cannot represent, as an array of UTF-16 code units.
     /// </summary>
-    private sealed class ExactStringConverter : JsonConverter<string>
+    private sealed class LosslessStringConverter : JsonConverter<string>
     {
         public override string? Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             reader.TokenType == JsonTokenType.StartArray

@@ -16,7 +16,7 @@ internal sealed class TypeShape
     private static readonly ConcurrentDictionary<Type, TypeShape> Cache = new();
 
     /// <summary>Framework types, apart from tuples, that only wrap values and whose field names are stable.</summary>
-    private static readonly HashSet<Type> WrapperTypes =
+    private static readonly HashSet<Type> SupportedFrameworkWrapperTypes =
     [
         typeof(object),
         typeof(KeyValuePair<,>),
@@ -41,14 +41,14 @@ internal sealed class TypeShape
 
         HasReferenceIdentity = !type.IsValueType;
         HasValueEquality = type.GetMethod(nameof(Equals), [typeof(object)])?.DeclaringType != typeof(object);
-        HasHiddenState =
+        IsPointerOrInlineBuffer =
             type.IsPointer
             || type.IsFunctionPointer
             || type == typeof(Pointer)
             || type.IsDefined(typeof(InlineArrayAttribute))
             || type.IsDefined(typeof(UnsafeValueTypeAttribute));
         _parameterlessConstructor = type.GetConstructor(DeclaredMemberFlags | BindingFlags.Instance, Type.EmptyTypes);
-        UnsupportedReason = HasHiddenState ? "pointers and inline buffers are not supported" : null;
+        UnsupportedReason = IsPointerOrInlineBuffer ? "pointers and inline buffers are not supported" : null;
         UnsupportedReason ??= typeof(Delegate).IsAssignableFrom(type) ? "delegates and events are not supported" : null;
         for (
             var declaringType = type;
@@ -57,12 +57,12 @@ internal sealed class TypeShape
         )
         {
             CollectionShape = CollectionShape.ForType(declaringType);
-            var reason = CollectionShape is null ? AddFields(declaringType) : null;
+            var reason = CollectionShape is null ? AddAndValidateDeclaredFields(declaringType) : null;
             UnsupportedReason ??=
                 CollectionShape is not null && declaringType != type ? "it derives from a collection" : reason;
         }
 
-        Fields = [.. _fieldsByName.Values];
+        SerializedFields = [.. _fieldsByName.Values];
     }
 
     public Type Type { get; }
@@ -72,7 +72,7 @@ internal sealed class TypeShape
     public CollectionShape? CollectionShape { get; }
 
     /// <summary>All instance fields, including private and inherited ones, unless they are excluded.</summary>
-    public StateField[] Fields { get; } = [];
+    public StateField[] SerializedFields { get; } = [];
 
     /// <summary>Whether two references to one instance differ from references to two equal instances.</summary>
     public bool HasReferenceIdentity { get; }
@@ -80,7 +80,7 @@ internal sealed class TypeShape
     public bool HasValueEquality { get; }
 
     /// <summary>Whether the type has state that reflection cannot read.</summary>
-    public bool HasHiddenState { get; }
+    public bool IsPointerOrInlineBuffer { get; }
 
     /// <summary>Why <see cref="FieldSerializer"/> cannot save the type, or null if it can.</summary>
     public string? UnsupportedReason { get; }
@@ -116,7 +116,7 @@ internal sealed class TypeShape
 
     /// <summary>Adds the fields that one class of the hierarchy declares.</summary>
     /// <returns>Why they cannot be saved, or null.</returns>
-    private string? AddFields(Type declaringType)
+    private string? AddAndValidateDeclaredFields(Type declaringType)
     {
         var allFields = declaringType.GetFields(DeclaredMemberFlags | BindingFlags.Instance);
         var savedFields = allFields.Where(field => !field.IsDefined(typeof(NonSerializedAttribute))).ToList();
@@ -130,7 +130,8 @@ internal sealed class TypeShape
         if (IsFrameworkType(declaringType))
         {
             var definition = declaringType.IsGenericType ? declaringType.GetGenericTypeDefinition() : declaringType;
-            var isWrapper = WrapperTypes.Contains(definition) || typeof(ITuple).IsAssignableFrom(declaringType);
+            var isWrapper =
+                SupportedFrameworkWrapperTypes.Contains(definition) || typeof(ITuple).IsAssignableFrom(declaringType);
             var isCollectionContract =
                 declaringType.IsAbstract
                 && declaringType.Namespace?.StartsWith("System.Collections", StringComparison.Ordinal) == true;
@@ -159,8 +160,8 @@ internal sealed class TypeShape
 }
 
 /// <summary>A field that holds state.</summary>
-/// <param name="Name">The name in a checkpoint, which is unique within the class hierarchy.</param>
-internal sealed record StateField(FieldInfo FieldInfo, string Name)
+/// <param name="SerializedName">The name in a checkpoint, which is unique within the class hierarchy.</param>
+internal sealed record StateField(FieldInfo FieldInfo, string SerializedName)
 {
     /// <summary>Whether the field, or the property that it backs, has <see cref="JsonIgnoreAttribute"/>.</summary>
     public bool IsJsonIgnored { get; } =

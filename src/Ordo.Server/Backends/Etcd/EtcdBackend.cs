@@ -13,96 +13,96 @@ namespace Ordo.Server.Backends.Etcd;
 /// <remarks>docs/FORMATS.md says what stands below the prefix.</remarks>
 internal sealed partial class EtcdBackend : ILogBackend
 {
-    private const int BatchesPerChunk = 16;
-    private const string QuotaExceededMessage =
+    private const int MaxBatchesPerAppend = 16;
+    private const string EtcdStorageQuotaExceededMessage =
         "etcd has used up its room (--quota-backend-bytes). Make some with 'etcdctl compact', 'defrag' and 'alarm disarm', and have it forget its history by itself: --auto-compaction-retention=5m.";
 
     internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LeaderHeartbeatInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly EtcdOptions _options;
+    private readonly EtcdBackendOptions _options;
     private readonly LogBackendContext _context;
     private readonly SynchronizedEtcdLeaderAdapter _leaderAdapter;
     private readonly EtcdConnection _connection;
-    private readonly EtcdKeyStore _keyStore;
-    private readonly EtcdEnrollment _enrollment;
-    private readonly EtcdPresence _presence;
+    private readonly PrefixedEtcdStore _keyStore;
+    private readonly EtcdMemberEnrollment _enrollment;
+    private readonly EtcdMemberPresence _presence;
     private readonly EtcdSnapshotTransfer _snapshotTransfer;
-    private readonly EtcdLogTrimmer _trimmer;
+    private readonly EtcdLogTrimmer _logTrimmer;
     private readonly CancellationTokenSource _stopSource = new(); // Nothing more is asked of etcd.
     private readonly SemaphoreSlim _pendingReadSignal = new(0);
     private readonly Timer _lingerTimer;
-    private readonly Task _runTask;
-    private readonly TaskCompletionSource _historyVerifiedSignal = new(
+    private readonly Task _backgroundLoopsTask;
+    private readonly TaskCompletionSource _etcdHistoryVerifiedSignal = new(
         TaskCreationOptions.RunContinuationsAsynchronously
     ); // It belongs to this history.
-    private volatile TaskCompletionSource _caughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
+    private volatile TaskCompletionSource _logCaughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously); // The member has the log.
     private string? _notCaughtUpReason; // Why it has not.
     private string? _noSpaceReason;
-    private string? _putError;
-    private string? _fatalError;
-    private Task _maintenanceTask = Task.CompletedTask;
+    private string? _putErrorMessage;
+    private string? _fatalErrorMessage;
+    private Task _serveSnapshotsAndTrimTask = Task.CompletedTask;
     private Task _saveLastBatchTask = Task.CompletedTask;
 
-    private EtcdBackend(EtcdOptions options, bool bootstrap, LogBackendContext context)
+    private EtcdBackend(EtcdBackendOptions options, bool bootstrap, LogBackendContext context)
     {
         (_options, _context) = (options, context);
         _leaderAdapter = new SynchronizedEtcdLeaderAdapter(
-            new EtcdLeaderAdapter(context.Handshake.From, context.RecoveredState),
+            new EtcdLeaderAdapter(context.LocalHandshake.From, context.RecoveredState),
             context.PostInput
         );
         _connection = new EtcdConnection(options, context.Logger, _stopSource.Token);
-        _keyStore = new EtcdKeyStore(_connection, options.KeyPrefix);
-        _enrollment = new EtcdEnrollment(_keyStore, context);
-        _presence = new EtcdPresence(_connection, _keyStore, context);
+        _keyStore = new PrefixedEtcdStore(_connection, options.KeyPrefix);
+        _enrollment = new EtcdMemberEnrollment(_keyStore, context);
+        _presence = new EtcdMemberPresence(_connection, _keyStore, context);
         _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _leaderAdapter, context);
-        _trimmer = new EtcdLogTrimmer(_keyStore, context);
+        _logTrimmer = new EtcdLogTrimmer(_keyStore, context);
         _lingerTimer = new Timer(_ => SendNextBatch());
         context.PostInput(
-            new HandshakeInput(
-                context.Handshake with
+            new HandshakeReceivedInput(
+                context.LocalHandshake with
                 {
                     From = BootstrapMachine.ExternalBackendMemberId,
                     MaxFeatureLevel = int.MaxValue,
                 }
             )
         ); // etcd does not care what it orders.
-        _runTask = Task.WhenAll(
+        _backgroundLoopsTask = Task.WhenAll(
             new[]
             {
-                () => FollowLogAsync(bootstrap),
+                () => EnrollAndFollowLogAsync(bootstrap),
                 RunReadIndexLoopAsync,
-                RunHeartbeatLoopAsync,
+                RunLeaderHeartbeatLoopAsync,
                 RunMaintenanceLoopAsync,
-            }.Select(work => FailOnErrorAsync(Task.Run(work)))
+            }.Select(work => FailMemberOnErrorAsync(Task.Run(work)))
         );
     }
 
     /// <summary>Gives what connects a member to etcd once it has read its directory.</summary>
     /// <param name="bootstrap">Whether it may begin a cluster where there is none.</param>
-    public static Func<LogBackendContext, ILogBackend> CreateFactory(EtcdOptions options, bool bootstrap) =>
+    public static Func<LogBackendContext, ILogBackend> CreateFactory(EtcdBackendOptions options, bool bootstrap) =>
         context => new EtcdBackend(options, bootstrap, context);
 
     /// <inheritdoc/>
-    public string Name => _connection.DisplayName;
+    public string DisplayName => _connection.DisplayName;
 
     /// <inheritdoc/>
     public string? GetUnavailableReason(MemberInput request) =>
         request switch
         {
-            SubmitInput => _fatalError
+            SubmitCommandInput => _fatalErrorMessage
                 ?? _connection.OutageMessage
                 ?? _notCaughtUpReason
                 ?? _noSpaceReason
-                ?? _putError,
-            ReadInput { IsLocal: false } => _fatalError ?? _connection.OutageMessage ?? _notCaughtUpReason,
+                ?? _putErrorMessage,
+            ReadInput { IsLocal: false } => _fatalErrorMessage ?? _connection.OutageMessage ?? _notCaughtUpReason,
             _ => null,
         };
 
     /// <inheritdoc/>
     public void SendToLeader(PeerMessage message)
     {
-        _leaderAdapter.Update(leader => leader.ReceiveFromMember(message));
+        _leaderAdapter.UpdateAndPostMessages(leader => leader.ReceiveFromMember(message));
         switch (message)
         {
             case ForwardedCommands:
@@ -118,28 +118,29 @@ internal sealed partial class EtcdBackend : ILogBackend
     }
 
     /// <inheritdoc/>
-    public void OnSnapshotSaved(LogIndex index) => _leaderAdapter.Update(leader => leader.OnSnapshotSaved(index));
+    public void OnSnapshotSaved(LogIndex index) =>
+        _leaderAdapter.UpdateAndPostMessages(leader => leader.OnSnapshotSaved(index));
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _stopSource.CancelAsync();
-        _leaderAdapter.Close();
-        await _runTask;
-        await Task.WhenAll(_maintenanceTask, _saveLastBatchTask);
+        _leaderAdapter.CancelWaits();
+        await _backgroundLoopsTask;
+        await Task.WhenAll(_serveSnapshotsAndTrimTask, _saveLastBatchTask);
         await _lingerTimer.DisposeAsync();
         _connection.Dispose();
-        _enrollment.SaveLastBatch(_leaderAdapter.Query(leader => leader.LastBatch));
+        _enrollment.SaveLastBatchMarker(_leaderAdapter.Query(leader => leader.LastBatch));
     }
 
     /// <summary>Sends the next batch, unless one is under way, or its commands gather for a moment.</summary>
     private void SendNextBatch()
     {
         var now = SynchronizedEtcdLeaderAdapter.Now;
-        var (batch, lingerUntil) = _leaderAdapter.Query(leader => (leader.DequeueBatch(now), leader.LingerUntil));
+        var (batch, lingerUntil) = _leaderAdapter.Query(leader => (leader.DequeueBatchToPut(now), leader.LingerUntil));
         if (batch is var (name, value))
         {
-            _ = FailOnErrorAsync(PutBatchAsync(name, value));
+            _ = FailMemberOnErrorAsync(PutBatchThenSendNextAsync(name, value));
         }
         else if (lingerUntil < Instant.DistantFuture)
         {
@@ -148,7 +149,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     }
 
     /// <summary>Puts one batch until etcd has it.</summary>
-    private async Task PutBatchAsync(string name, ReadOnlyMemory<byte> value)
+    private async Task PutBatchThenSendNextAsync(string name, ReadOnlyMemory<byte> value)
     {
         while (true)
         {
@@ -159,51 +160,51 @@ internal sealed partial class EtcdBackend : ILogBackend
             }
             catch (RpcException rpcError)
             {
-                SetUnavailableReason(ref _putError, DescribeError(rpcError));
+                SetUnavailableReason(ref _putErrorMessage, DescribeError(rpcError));
                 await Task.Delay(MaintenanceInterval, _stopSource.Token);
             }
         }
 
-        _putError = null;
-        _leaderAdapter.Update(leader => leader.OnBatchStored());
+        _putErrorMessage = null;
+        _leaderAdapter.UpdateAndPostMessages(leader => leader.OnBatchStored());
         SendNextBatch();
     }
 
     /// <summary>Asks for the batches that the member lacks: reads wait until it has those.</summary>
     private async Task RunReadIndexLoopAsync()
     {
-        await _historyVerifiedSignal.Task.WaitAsync(_stopSource.Token);
+        await _etcdHistoryVerifiedSignal.Task.WaitAsync(_stopSource.Token);
         while (true)
         {
             await _pendingReadSignal.WaitAsync(_stopSource.Token);
             if (
-                _leaderAdapter.Query(leader => (leader.DequeueReads(), leader.GetMissingLogRanges())) is
+                _leaderAdapter.Query(leader => (leader.DequeuePendingReadIds(), leader.GetMissingLogRanges())) is
                 ({ Count: > 0 } reads, var missingRanges)
             )
             {
                 var result = await _keyStore.ReadAsync(missingRanges, "floor");
-                _leaderAdapter.Update(leader => leader.ConfirmReads(result, reads));
+                _leaderAdapter.UpdateAndPostMessages(leader => leader.ConfirmReads(result, reads));
             }
         }
     }
 
     /// <summary>As long as a majority of etcd answers, the member has a leader.</summary>
-    private async Task RunHeartbeatLoopAsync()
+    private async Task RunLeaderHeartbeatLoopAsync()
     {
-        await _historyVerifiedSignal.Task.WaitAsync(_stopSource.Token);
+        await _etcdHistoryVerifiedSignal.Task.WaitAsync(_stopSource.Token);
         while (true)
         {
             if (_connection.OutageMessage is null)
             {
-                _leaderAdapter.Update(leader => leader.SendHeartbeat());
+                _leaderAdapter.UpdateAndPostMessages(leader => leader.QueueHeartbeatToMember());
             }
 
-            await Task.Delay(HeartbeatInterval, _stopSource.Token);
+            await Task.Delay(LeaderHeartbeatInterval, _stopSource.Token);
         }
     }
 
     /// <summary>Gives the member the log from where it stands: first what is there, then what comes.</summary>
-    private async Task FollowLogAsync(bool bootstrap)
+    private async Task EnrollAndFollowLogAsync(bool bootstrap)
     {
         while (
             await _enrollment.TryEnrollAsync(_leaderAdapter.Query(leader => leader.LastBatchRevision), bootstrap)
@@ -215,42 +216,42 @@ internal sealed partial class EtcdBackend : ILogBackend
         }
 
         if (
-            await _enrollment.DetectDataLossAsync(_leaderAdapter.Query(leader => leader.LastBatchRevision)) is
+            await _enrollment.DetectEtcdDataLossAsync(_leaderAdapter.Query(leader => leader.LastBatchRevision)) is
             { } dataLoss
         )
         {
             _notCaughtUpReason = dataLoss.Message;
-            await SalvageLogAsync();
+            await SalvageLogAfterDataLossAsync();
             throw dataLoss;
         }
 
         _notCaughtUpReason = null;
-        await _snapshotTransfer.ResetTransferKeysAsync();
+        await _snapshotTransfer.PublishRevisionAndClearRequestAsync();
         for (var canResume = false; ; )
         {
             var caughtUpRevision =
                 canResume && _leaderAdapter.Query(leader => leader.LastBatch) is { } lastBatch
                     ? lastBatch.CreateRevision
                     : await CatchUpAsync();
-            canResume = caughtUpRevision is { } revision && await WatchLogAsync(revision + 1);
+            canResume = caughtUpRevision is { } revision && await WatchAndAppendBatchesAsync(revision + 1);
         }
     }
 
     /// <summary>
     /// Delivers what is put from a revision on. True when only the connection has ended, false when the history has.
     /// </summary>
-    private async Task<bool> WatchLogAsync(long from)
+    private async Task<bool> WatchAndAppendBatchesAsync(long from)
     {
         await foreach (var response in _connection.WatchAsync(_keyStore.CreateLogWatchRequest(from)))
         {
             if (response.Canceled || (response.Created && !await IsHistoryIntactAsync()))
             {
-                await Task.Delay(HeartbeatInterval, _stopSource.Token);
+                await Task.Delay(LeaderHeartbeatInterval, _stopSource.Token);
                 return false;
             }
 
-            await AppendBatchesAsync(response.Events.Select(put => _keyStore.ToEtcdKeyValue(put.Kv)));
-            _caughtUpSignal.TrySetResult();
+            await DeliverBatchesToMemberAsync(response.Events.Select(put => _keyStore.ToEtcdKeyValue(put.Kv)));
+            _logCaughtUpSignal.TrySetResult();
         }
 
         return true;
@@ -263,11 +264,11 @@ internal sealed partial class EtcdBackend : ILogBackend
     private async Task<bool> IsHistoryIntactAsync()
     {
         var (lastBatch, pendingKey) = _leaderAdapter.Query(leader =>
-            (leader.LastBatch, leader.StoredUnappliedBatchKey)
+            (leader.LastBatch, leader.StoredUndeliveredBatchKey)
         );
-        var result = await _keyStore.ReadAsync(new[] { "lost", lastBatch?.Name, pendingKey }.OfType<string>());
-        _enrollment.ThrowIfDataLost(result);
-        return (lastBatch is null || result[lastBatch.Name]?.CreateRevision == lastBatch.CreateRevision)
+        var result = await _keyStore.ReadAsync(new[] { "lost", lastBatch?.RelativeKey, pendingKey }.OfType<string>());
+        _enrollment.ThrowIfDataLossReported(result);
+        return (lastBatch is null || result[lastBatch.RelativeKey]?.CreateRevision == lastBatch.CreateRevision)
             && (pendingKey is null || result[pendingKey] is not null);
     }
 
@@ -278,21 +279,21 @@ internal sealed partial class EtcdBackend : ILogBackend
     private async Task<long?> CatchUpAsync()
     {
         var (lastRevision, pendingKey) = _leaderAdapter.Query(leader =>
-            (leader.LastBatchRevision, leader.StoredUnappliedBatchKey)
+            (leader.LastBatchRevision, leader.StoredUndeliveredBatchKey)
         );
         var result = await _keyStore.ReadAsync("floor", "lost");
-        _enrollment.ThrowIfDataLost(result);
+        _enrollment.ThrowIfDataLossReported(result);
         if (lastRevision < result.LogStartRevision)
         {
-            _caughtUpSignal = _caughtUpSignal.Task.IsCompleted
+            _logCaughtUpSignal = _logCaughtUpSignal.Task.IsCompleted
                 ? new(TaskCreationOptions.RunContinuationsAsynchronously)
-                : _caughtUpSignal;
+                : _logCaughtUpSignal;
             SetUnavailableReason(
                 ref _notCaughtUpReason,
                 "This member lacks what the log in etcd has let go: it waits for the state of another member, which must run."
             );
-            _historyVerifiedSignal.TrySetResult(); // Only to a leader does the member say how much it has taken.
-            await _snapshotTransfer.ReceiveAsync(_stopSource.Token);
+            _etcdHistoryVerifiedSignal.TrySetResult(); // Only to a leader does the member say how much it has taken.
+            await _snapshotTransfer.RequestAndInstallSnapshotAsync(_stopSource.Token);
             _notCaughtUpReason = null;
             return null;
         }
@@ -304,21 +305,21 @@ internal sealed partial class EtcdBackend : ILogBackend
 
         if (
             !_leaderAdapter.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
-            || (pendingKey is not null && !log.Exists(batch => batch.Name == pendingKey))
+            || (pendingKey is not null && !log.Exists(batch => batch.RelativeKey == pendingKey))
         )
         {
-            throw await _enrollment.ReportRollbackAsync();
+            throw await _enrollment.PublishEtcdRollbackAsync();
         }
 
-        _historyVerifiedSignal.TrySetResult();
-        await AppendBatchesAsync(log);
+        _etcdHistoryVerifiedSignal.TrySetResult();
+        await DeliverBatchesToMemberAsync(log);
         return result.Revision;
     }
 
     /// <summary>
     /// Gives a member that was killed what a restored etcd has behind its snapshot: a new cluster begins with that.
     /// </summary>
-    private async Task SalvageLogAsync()
+    private async Task SalvageLogAfterDataLossAsync()
     {
         var lastRevision = _leaderAdapter.Query(leader => leader.LastBatchRevision);
         var result = await _keyStore.ReadAsync("floor");
@@ -328,7 +329,7 @@ internal sealed partial class EtcdBackend : ILogBackend
             && _leaderAdapter.Query(leader => leader.MatchesLastBatch(log.FirstOrDefault()))
         )
         {
-            await AppendBatchesAsync(log);
+            await DeliverBatchesToMemberAsync(log);
         }
     }
 
@@ -355,11 +356,13 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// <summary>
     /// Delivers no faster than the member applies: in memory, commands take some twenty times their room in etcd.
     /// </summary>
-    private async ValueTask AppendBatchesAsync(IEnumerable<EtcdKeyValue> batches)
+    private async ValueTask DeliverBatchesToMemberAsync(IEnumerable<EtcdKeyValue> batches)
     {
-        foreach (var chunk in batches.Chunk(BatchesPerChunk))
+        foreach (var chunk in batches.Chunk(MaxBatchesPerAppend))
         {
-            _leaderAdapter.Update(leader => leader.AppendBatches(chunk, SynchronizedEtcdLeaderAdapter.Now));
+            _leaderAdapter.UpdateAndPostMessages(leader =>
+                leader.AppendBatches(chunk, SynchronizedEtcdLeaderAdapter.Now)
+            );
             while (_leaderAdapter.Query(leader => leader.IsMemberLagging))
             {
                 _stopSource.Token.ThrowIfCancellationRequested();
@@ -378,7 +381,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         using var timer = new PeriodicTimer(MaintenanceInterval);
         do
         {
-            await _caughtUpSignal.Task.WaitAsync(_stopSource.Token);
+            await _logCaughtUpSignal.Task.WaitAsync(_stopSource.Token);
             await IgnoreNoSpaceAsync(RunMaintenanceAsync());
             if (
                 _leaderAdapter.Query(leader => leader.LastBatch) is var lastBatch
@@ -387,9 +390,9 @@ internal sealed partial class EtcdBackend : ILogBackend
             )
             {
                 // In a thread of its own, for which nobody waits: commands need no disk of this member.
-                _saveLastBatchTask = FailOnErrorAsync(
+                _saveLastBatchTask = FailMemberOnErrorAsync(
                     Task.Factory.StartNew(
-                        () => _enrollment.SaveLastBatch(lastBatch),
+                        () => _enrollment.SaveLastBatchMarker(lastBatch),
                         _stopSource.Token,
                         TaskCreationOptions.LongRunning,
                         TaskScheduler.Default
@@ -401,7 +404,10 @@ internal sealed partial class EtcdBackend : ILogBackend
 
     private async Task RunMaintenanceAsync()
     {
-        var (requestedAt, isBackgroundIdle) = (SynchronizedEtcdLeaderAdapter.Now, _maintenanceTask.IsCompleted); // What is read next shows all that chores did before.
+        var (requestedAt, isBackgroundIdle) = (
+            SynchronizedEtcdLeaderAdapter.Now,
+            _serveSnapshotsAndTrimTask.IsCompleted
+        ); // What is read next shows all that chores did before.
         var result = await _keyStore.ReadAsync(
             "age",
             "clock",
@@ -412,30 +418,34 @@ internal sealed partial class EtcdBackend : ILogBackend
             "status/",
             "wanted/"
         );
-        _enrollment.ThrowIfDataLost(result);
-        var clock = result["clock"] ?? throw await _enrollment.ReportRollbackAsync();
-        _leaderAdapter.Update(leader =>
-            leader.ClusterClock.Observe(clock.ValueAsNumber, requestedAt, SynchronizedEtcdLeaderAdapter.Now)
+        _enrollment.ThrowIfDataLossReported(result);
+        var clock = result["clock"] ?? throw await _enrollment.PublishEtcdRollbackAsync();
+        _leaderAdapter.UpdateAndPostMessages(leader =>
+            leader.ClusterClock.RecordObservedClusterTime(
+                clock.ValueAsNumber,
+                requestedAt,
+                SynchronizedEtcdLeaderAdapter.Now
+            )
         );
         SendNextBatch();
         _presence.PostPeerStatusToMember(result);
-        var freeBytes = await CheckFreeSpaceAsync();
-        if (await _presence.PublishAsync(result))
+        var freeBytes = await CheckEtcdFreeBytesAsync();
+        if (await _presence.PublishStatusAndTryClaimClockAsync(result))
         {
             await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock)); // Or the clock alone would fill etcd.
-            _maintenanceTask = isBackgroundIdle
-                ? FailOnErrorAsync(
+            _serveSnapshotsAndTrimTask = isBackgroundIdle
+                ? FailMemberOnErrorAsync(
                     IgnoreNoSpaceAsync(
                         Task.WhenAll(
                             _snapshotTransfer.ServeRequestsAsync(result, freeBytes),
-                            _trimmer.TrimAsync(result)
+                            _logTrimmer.TrimAsync(result)
                         )
                     )
                 )
-                : _maintenanceTask;
+                : _serveSnapshotsAndTrimTask;
         }
 
-        await _trimmer.PublishSnapshotRevisionAsync(result, _leaderAdapter.Query(leader => leader.SnapshotRevision));
+        await _logTrimmer.PublishSnapshotRevisionAsync(result, _leaderAdapter.Query(leader => leader.SnapshotRevision));
     }
 
     /// <summary>Makes the cluster older.</summary>
@@ -443,25 +453,28 @@ internal sealed partial class EtcdBackend : ILogBackend
     {
         var now = SynchronizedEtcdLeaderAdapter.Now;
         if (
-            _leaderAdapter.Query(leader => leader.ClusterClock.Estimate(now)) is { } clusterTimeMs
+            _leaderAdapter.Query(leader => leader.ClusterClock.EstimateClusterTimeMs(now)) is { } clusterTimeMs
             && await _keyStore.WriteIfAsync(
-                _keyStore.IfUnchanged(clock),
-                _keyStore.CreatePutOp(clock.Name, clusterTimeMs)
+                _keyStore.CreateUnchangedCondition(clock),
+                _keyStore.CreatePutOp(clock.RelativeKey, clusterTimeMs)
             )
         )
         {
-            _leaderAdapter.Update(leader => leader.ClusterClock.Observe(clusterTimeMs, now, now));
+            _leaderAdapter.UpdateAndPostMessages(leader =>
+                leader.ClusterClock.RecordObservedClusterTime(clusterTimeMs, now, now)
+            );
         }
     }
 
     /// <summary>How many bytes etcd may still take. Without any, commands are refused.</summary>
-    private async Task<long> CheckFreeSpaceAsync()
+    private async Task<long> CheckEtcdFreeBytesAsync()
     {
-        var status = await _connection.GetStatusAsync();
+        var status = await _connection.GetStatusAndSwitchToLeaderAsync();
         var freeBytes = _options.MaxDatabaseBytes - status.DbSizeInUse;
         SetUnavailableReason(
             ref _noSpaceReason,
-            status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)) ? QuotaExceededMessage
+            status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal))
+                    ? EtcdStorageQuotaExceededMessage
                 : freeBytes < 0
                     ? $"etcd holds more than the {_options.MaxDatabaseBytes >> 20} MiB up to which Ordo writes (etcd:maxBytes). Have etcd forget its history: --auto-compaction-retention=5m."
                 : null
@@ -489,7 +502,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     /// <summary>
     /// Stops the member when some work fails. What it has applied may be the last copy, and is saved first.
     /// </summary>
-    private async Task FailOnErrorAsync(Task work)
+    private async Task FailMemberOnErrorAsync(Task work)
     {
         try
         {
@@ -506,7 +519,7 @@ internal sealed partial class EtcdBackend : ILogBackend
             var reason = failure is RpcException rpcError
                 ? new MemberInvariantException(DescribeError(rpcError))
                 : failure;
-            if (Interlocked.CompareExchange(ref _fatalError, reason.Message, null) is null)
+            if (Interlocked.CompareExchange(ref _fatalErrorMessage, reason.Message, null) is null)
             {
                 await _stopSource.CancelAsync();
                 await SaveFinalSnapshotAsync();
@@ -538,13 +551,14 @@ internal sealed partial class EtcdBackend : ILogBackend
     private string DescribeError(RpcException rpcError) =>
         rpcError.Status.Detail switch
         {
-            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) => QuotaExceededMessage,
+            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) =>
+                EtcdStorageQuotaExceededMessage,
             var detail when detail.Contains("large", StringComparison.Ordinal) =>
                 $"etcd refuses this member: {detail}. Let it take 1.5 MiB, as it does by default (--max-request-bytes).",
             var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
-                $"What answers is no {Name}: {detail.TrimEnd('.')}. Name the ports that etcd has for clients (etcd:servers).",
+                $"What answers is no {DisplayName}: {detail.TrimEnd('.')}. Name the ports that etcd has for clients (etcd:servers).",
             var detail =>
-                $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keyStore.Prefix}' (etcd:user).",
+                $"etcd refuses this member: {detail}. If it asks for a user, name one that may read and write below '{_keyStore.KeyPrefix}' (etcd:user).",
         };
 
     /// <summary>Keeps why requests are refused, and tells it once.</summary>
@@ -552,7 +566,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     {
         if (Interlocked.Exchange(ref reason, newReason) != newReason && newReason is not null)
         {
-            LogUnavailable(_context.Logger, _context.Handshake.From.Value, newReason);
+            LogUnavailable(_context.Logger, _context.LocalHandshake.From.Value, newReason);
         }
     }
 

@@ -13,21 +13,24 @@ internal sealed class EtcdClusterClock
     private const long MaxExtrapolationMs = 2000; // While nobody writes it, it stands still: things live longer.
     private static readonly TimeSpan MaxStaleness = TimeSpan.FromSeconds(3);
 
-    private long _clusterTimeMs;
+    private long _lastObservedClusterTimeMs;
     private Instant _observedAt;
     private Instant _freshUntil = Instant.DistantPast;
 
     /// <summary>etcd has held this age at some moment between two.</summary>
-    public void Observe(long clusterTimeMs, Instant requestedAt, Instant now)
+    public void RecordObservedClusterTime(long clusterTimeMs, Instant requestedAt, Instant now)
     {
-        (_clusterTimeMs, _observedAt) =
-            clusterTimeMs > _clusterTimeMs ? (clusterTimeMs, now) : (_clusterTimeMs, _observedAt);
+        (_lastObservedClusterTimeMs, _observedAt) =
+            clusterTimeMs > _lastObservedClusterTimeMs
+                ? (clusterTimeMs, now)
+                : (_lastObservedClusterTimeMs, _observedAt);
         _freshUntil = requestedAt + MaxStaleness;
     }
 
     /// <summary>In ms; null when the member has not heard it lately, so that others may be far ahead.</summary>
-    public long? Estimate(Instant now) =>
+    public long? EstimateClusterTimeMs(Instant now) =>
         now < _freshUntil
-            ? _clusterTimeMs + Math.Clamp((long)(now - _observedAt).TotalMilliseconds, 0, MaxExtrapolationMs)
+            ? _lastObservedClusterTimeMs
+                + Math.Clamp((long)(now - _observedAt).TotalMilliseconds, 0, MaxExtrapolationMs)
             : null;
 }

@@ -17,28 +17,28 @@ internal sealed partial class EtcdConnection : IDisposable
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2); // A call that its leader's death has lost is made again.
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    private readonly EtcdOptions _options;
-    private readonly ILogger _log;
+    private readonly EtcdBackendOptions _options;
+    private readonly ILogger _logger;
     private readonly CancellationToken _stopToken;
     private readonly GrpcChannel[] _channels;
     private readonly X509Certificate2? _clientCertificate;
     private ServerSelection _currentServer;
-    private Metadata? _headers;
-    private Outage? _outage;
+    private Metadata? _cachedRequestHeaders;
+    private Outage? _currentOutage;
     private (ulong Leader, ServerSelection? From) _lastLeaderSearch;
 
-    public EtcdConnection(EtcdOptions options, ILogger log, CancellationToken stop)
+    public EtcdConnection(EtcdBackendOptions options, ILogger log, CancellationToken stop)
     {
-        (_options, _log, _stopToken) = (options, log, stop);
+        (_options, _logger, _stopToken) = (options, log, stop);
         try
         {
             _clientCertificate =
-                options.CertificateFile.Length > 0
-                    ? PemCertificate.Load(options.CertificateFile, options.PrivateKeyFile)
+                options.ClientCertificateFile.Length > 0
+                    ? PemCertificate.Load(options.ClientCertificateFile, options.ClientKeyFile)
                     : null;
             _channels =
             [
-                .. options.Servers.Select(server =>
+                .. options.ServerAddresses.Select(server =>
                     GrpcChannel.ForAddress(
                         server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}",
                         new GrpcChannelOptions
@@ -65,23 +65,26 @@ internal sealed partial class EtcdConnection : IDisposable
         _currentServer = CreateServerSelection(0);
     }
 
-    public string DisplayName => $"etcd at {string.Join(", ", _options.Servers)}";
+    public string DisplayName => $"etcd at {string.Join(", ", _options.ServerAddresses)}";
 
     /// <summary>What to tell callers while no majority of etcd has answered for some seconds; else null.</summary>
-    public string? OutageMessage => _outage is { ExceedsThreshold: true } outage ? outage.Message : null;
+    public string? OutageMessage => _currentOutage is { ExceedsDurationThreshold: true } outage ? outage.Message : null;
 
     /// <summary>Whether etcd has no room for a write.</summary>
     public static bool IsNoSpaceError(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;
 
     /// <summary>Calls until there is an answer.</summary>
     /// <param name="timeout">How long one try may take; by default two seconds.</param>
-    public async Task<T> CallAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call, TimeSpan? timeout = null)
+    public async Task<T> CallWithRetryAsync<T>(
+        Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call,
+        TimeSpan? timeout = null
+    )
         where T : class
     {
         while (true)
         {
             if (
-                await TryCallAsync(
+                await CallOnceOrSwitchServerAsync(
                     _currentServer,
                     (server, options) => call(server, options).ResponseAsync,
                     timeout ?? CallTimeout
@@ -96,7 +99,7 @@ internal sealed partial class EtcdConnection : IDisposable
 
     /// <summary>Renews a lease; null when the outcome is not known.</summary>
     public Task<LeaseKeepAliveResponse?> RenewLeaseAsync(long lease) =>
-        TryCallAsync(
+        CallOnceOrSwitchServerAsync(
             _currentServer,
             async (server, options) =>
             {
@@ -114,9 +117,9 @@ internal sealed partial class EtcdConnection : IDisposable
         var selection = _currentServer;
         using var watchStop = CancellationTokenSource.CreateLinkedTokenSource(
             _stopToken,
-            selection.SwitchCancellation.Token
+            selection.ServerSwitchedTokenSource.Token
         );
-        using var watch = await TryCallAsync(selection, OpenAsync, CallTimeout);
+        using var watch = await CallOnceOrSwitchServerAsync(selection, OpenAsync, CallTimeout);
         for (var hasResponse = watch is not null; hasResponse; )
         {
             yield return watch!.ResponseStream.Current;
@@ -149,9 +152,9 @@ internal sealed partial class EtcdConnection : IDisposable
     /// <summary>
     /// Asks the server how it is, and leaves it for the one that leads, which knows one hop sooner what is ordered.
     /// </summary>
-    public async Task<StatusResponse> GetStatusAsync()
+    public async Task<StatusResponse> GetStatusAndSwitchToLeaderAsync()
     {
-        var status = await CallAsync(
+        var status = await CallWithRetryAsync(
             (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
         );
         if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _currentServer)) // Once: it may be none of the list.
@@ -178,7 +181,7 @@ internal sealed partial class EtcdConnection : IDisposable
         {
             var status = await new Maintenance.MaintenanceClient(_channels[server]).StatusAsync(
                 new StatusRequest(),
-                _headers,
+                _cachedRequestHeaders,
                 DateTime.UtcNow + CallTimeout,
                 _stopToken
             );
@@ -194,7 +197,7 @@ internal sealed partial class EtcdConnection : IDisposable
     }
 
     /// <summary>Calls once; null when the outcome is not known.</summary>
-    private async Task<T?> TryCallAsync<T>(
+    private async Task<T?> CallOnceOrSwitchServerAsync<T>(
         ServerSelection selection,
         Func<CallInvoker, CallOptions, Task<T>> call,
         TimeSpan timeout
@@ -206,9 +209,13 @@ internal sealed partial class EtcdConnection : IDisposable
         {
             var response = await call(
                 selection.Invoker,
-                new CallOptions(_headers ??= await CreateHeadersAsync(selection), DateTime.UtcNow + timeout, _stopToken)
+                new CallOptions(
+                    _cachedRequestHeaders ??= await AuthenticateAndCreateHeadersAsync(selection),
+                    DateTime.UtcNow + timeout,
+                    _stopToken
+                )
             );
-            if (Interlocked.Exchange(ref _outage, null) is { IsLogged: true })
+            if (Interlocked.Exchange(ref _currentOutage, null) is { IsLogged: true })
             {
                 LogOutageEnded(DisplayName);
             }
@@ -218,10 +225,10 @@ internal sealed partial class EtcdConnection : IDisposable
         catch (RpcException failure) when (IsTransient(failure))
         {
             _stopToken.ThrowIfCancellationRequested();
-            _headers = null; // The token may have expired.
+            _cachedRequestHeaders = null; // The token may have expired.
             if (await SwitchServerAsync(selection, (selection.ServerIndex + 1) % _channels.Length))
             {
-                RecordFailure(failure.Status, startedAtMs);
+                RecordOutage(failure.Status, startedAtMs);
             }
 
             await Task.Delay(RetryDelay, _stopToken);
@@ -229,16 +236,16 @@ internal sealed partial class EtcdConnection : IDisposable
         }
     }
 
-    private void RecordFailure(Status failure, long startedAtMs)
+    private void RecordOutage(Status failure, long startedAtMs)
     {
         var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled
             ? "no answer in time"
             : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
         var message =
             $"No {DisplayName} orders anything ({reason.TrimEnd('.')}). See whether a majority of its servers runs, and whether etcd:servers is right: with https:// for TLS.";
-        var previous = _outage;
+        var previous = _currentOutage;
         var outage = new Outage(previous?.StartedAtMs ?? startedAtMs, message);
-        _outage = outage = outage with { IsLogged = outage.ExceedsThreshold };
+        _currentOutage = outage = outage with { IsLogged = outage.ExceedsDurationThreshold };
         if (outage.IsLogged && previous is not { IsLogged: true })
         {
             LogOutage(message);
@@ -250,7 +257,7 @@ internal sealed partial class EtcdConnection : IDisposable
     {
         var switched =
             Interlocked.CompareExchange(ref _currentServer, CreateServerSelection(server), selection) == selection;
-        await selection.SwitchCancellation.CancelAsync();
+        await selection.ServerSwitchedTokenSource.CancelAsync();
         return switched;
     }
 
@@ -270,7 +277,7 @@ internal sealed partial class EtcdConnection : IDisposable
         || failure.Status.Detail is "etcdserver: revision of auth store is old" or "etcdserver: too many requests";
 
     /// <summary>What each call says: who makes it, and that a server without a leader is to end it.</summary>
-    private async Task<Metadata> CreateHeadersAsync(ServerSelection selection)
+    private async Task<Metadata> AuthenticateAndCreateHeadersAsync(ServerSelection selection)
     {
         var headers = new Metadata { { "hasleader", "true" } };
         if (_options.UserAndPassword.Split(':', 2) is [var name, var password])
@@ -292,17 +299,17 @@ internal sealed partial class EtcdConnection : IDisposable
         return headers;
     }
 
-    private static SocketsHttpHandler CreateHttpHandler(EtcdOptions options, X509Certificate2? certificate)
+    private static SocketsHttpHandler CreateHttpHandler(EtcdBackendOptions options, X509Certificate2? certificate)
     {
         var tls = new SslClientAuthenticationOptions();
-        if (options.CaFile.Length > 0)
+        if (options.ServerCaFile.Length > 0)
         {
             var policy = new X509ChainPolicy
             {
                 TrustMode = X509ChainTrustMode.CustomRootTrust,
                 RevocationMode = X509RevocationMode.NoCheck,
             };
-            policy.CustomTrustStore.ImportFromPemFile(options.CaFile);
+            policy.CustomTrustStore.ImportFromPemFile(options.ServerCaFile);
             tls.CertificateChainPolicy = policy;
         }
 
@@ -335,11 +342,11 @@ internal sealed partial class EtcdConnection : IDisposable
     private sealed record ServerSelection(
         int ServerIndex,
         CallInvoker Invoker,
-        CancellationTokenSource SwitchCancellation
+        CancellationTokenSource ServerSwitchedTokenSource
     );
 
     private sealed record Outage(long StartedAtMs, string Message, bool IsLogged = false)
     {
-        public bool ExceedsThreshold => Environment.TickCount64 - StartedAtMs >= OutageThresholdMs;
+        public bool ExceedsDurationThreshold => Environment.TickCount64 - StartedAtMs >= OutageThresholdMs;
     }
 }

@@ -10,7 +10,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// <summary>A key as etcd holds it, with the revisions of its first put and of its newest one.</summary>
 /// <remarks>Whoever asks for a value of another kind than it has gets <see cref="CreateInvalidValueException"/> thrown.</remarks>
 internal sealed record EtcdKeyValue(
-    string Name,
+    string RelativeKey,
     long CreateRevision,
     long ModRevision,
     ReadOnlyMemory<byte> Value,
@@ -31,35 +31,36 @@ internal sealed record EtcdKeyValue(
     public static ReadOnlyMemory<byte> EncodeMessage(PeerMessage message)
     {
         var writer = new ByteWriter();
-        FrameCodec.Write(writer, message);
+        PeerFrameCodec.Write(writer, message);
         return writer.WrittenMemory;
     }
 
     public T DecodeMessage<T>()
-        where T : PeerMessage => MessageCodec.TryRead(ReadFramePayload()) as T ?? throw CreateInvalidValueException();
+        where T : PeerMessage =>
+        PeerMessageCodec.TryRead(ReadFramePayload()) as T ?? throw CreateInvalidValueException();
 
     public MemberInvariantException CreateInvalidValueException() =>
         new(
-            $"The key '{Name}' below the prefix in etcd was not written by this version of Ordo. Give the cluster a prefix below which nobody else writes (etcd:prefix), or have the key removed."
+            $"The key '{RelativeKey}' below the prefix in etcd was not written by this version of Ordo. Give the cluster a prefix below which nobody else writes (etcd:prefix), or have the key removed."
         );
 
     private byte[] ReadFramePayload()
     {
         var bytes = new ReadOnlySequence<byte>(Value);
-        return FrameCodec.TryRead(ref bytes, out var payload) == FrameReadStatus.Complete
+        return PeerFrameCodec.TryRead(ref bytes, out var payload) == FrameReadStatus.Complete
             ? payload.ToArray()
             : throw CreateInvalidValueException();
     }
 }
 
 /// <summary>Some keys as they were at one revision.</summary>
-internal sealed record KeyReadResult(long Revision, List<EtcdKeyValue> KeyValues)
+internal sealed record EtcdReadResult(long Revision, List<EtcdKeyValue> KeyValues)
 {
     /// <summary>The create revision before which the log is gone.</summary>
     public long LogStartRevision => this["floor"]?.ValueAsNumber ?? 0;
 
-    public EtcdKeyValue? this[string name] => KeyValues.Find(key => key.Name == name);
+    public EtcdKeyValue? this[string name] => KeyValues.Find(key => key.RelativeKey == name);
 
-    public IEnumerable<EtcdKeyValue> GetKeysWithPrefix(string prefix) =>
-        KeyValues.Where(key => key.Name.StartsWith(prefix, StringComparison.Ordinal));
+    public IEnumerable<EtcdKeyValue> GetKeyValuesWithPrefix(string prefix) =>
+        KeyValues.Where(key => key.RelativeKey.StartsWith(prefix, StringComparison.Ordinal));
 }

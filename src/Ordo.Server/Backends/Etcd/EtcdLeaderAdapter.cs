@@ -23,22 +23,22 @@ internal sealed class EtcdLeaderAdapter
     private const int BatchOffsetBits = 16;
     private const int MaxUnacknowledgedEntries = 1 << 16; // Entries that the member has not taken yet: some megabytes.
     private const int MaxRangesPerTransaction = 100; // etcd takes 128 operations in a transaction by default.
-    private static readonly Term LeaderTerm = new(1); // It never ends.
+    private static readonly Term FixedLeaderTerm = new(1); // It never ends.
 
-    private readonly MemberId _self;
+    private readonly MemberId _selfId;
     private readonly ulong _incarnation;
-    private readonly Queue<ReadOnlyMemory<byte>> _pendingCommands = new();
-    private readonly BatchLingerPolicy _lingerPolicy = new();
+    private readonly Queue<ReadOnlyMemory<byte>> _unbatchedCommands = new();
+    private readonly EtcdBatchLingerPolicy _lingerPolicy = new();
     private readonly List<long> _pendingReadIds = [];
-    private readonly List<(long Revision, long RequestId)> _confirmedReads = [];
-    private readonly Queue<(LogIndex LastIndex, long Revision)> _batchesAfterSnapshot = new();
-    private readonly Dictionary<MemberId, BatchId> _lastBatchIdByMember = []; // Up to these, the batches of each member bring nothing new.
+    private readonly List<(long Revision, long RequestId)> _confirmedReadsAwaitingAppend = [];
+    private readonly Queue<(LogIndex LastIndex, long Revision)> _batchPositionsAfterSnapshot = new();
+    private readonly Dictionary<MemberId, EtcdBatchId> _lastBatchIdByMember = []; // Up to these, the batches of each member bring nothing new.
     private readonly List<ReadOnlyMemory<byte>> _decodedCommands = [];
     private LogIndex _lastIndex;
     private LogIndex _matchIndex;
     private Term _lastTerm;
-    private long _appendedRevision;
-    private bool _hasInstalledSnapshot; // The newest that the member has came with another one's snapshot.
+    private long _lastAppendedRevision;
+    private bool _hasReceivedPeerSnapshot; // The newest that the member has came with another one's snapshot.
 
     private ulong _nextCommandNumber = 1; // The number of the command that the member is to forward next.
     private ulong _firstUncommittedCommandNumber = 1; // The commands before this one are in batches that have come back.
@@ -48,19 +48,19 @@ internal sealed class EtcdLeaderAdapter
     /// <summary>Begins behind the snapshot that a member has found in its directory.</summary>
     public EtcdLeaderAdapter(MemberId self, RecoveredState recovered)
     {
-        (_self, _incarnation) = (self, recovered.IncarnationRecord.Incarnation);
+        (_selfId, _incarnation) = (self, recovered.IncarnationRecord.Incarnation);
         ResetToSnapshot(recovered.RaftState.SnapshotIndex, recovered.RaftState.SnapshotTerm);
         foreach (var member in Enumerable.Range(1, MemberId.MaxValue).Select(number => new MemberId(number)))
         {
-            if (recovered.State.GetLastAppliedCommandId(member) is (var incarnation, > 0 and var number))
+            if (recovered.StateMachineState.GetLastAppliedCommandId(member) is (var incarnation, > 0 and var number))
             {
-                _lastBatchIdByMember[member] = new BatchId(member, incarnation, number);
+                _lastBatchIdByMember[member] = new EtcdBatchId(member, incarnation, number);
             }
         }
     }
 
     /// <summary>What the member is to hear; whoever sends it empties the list.</summary>
-    public List<PeerMessage> Outbox { get; } = [];
+    public List<PeerMessage> MessagesToMember { get; } = [];
 
     /// <summary>
     /// The create revision of the newest batch that the member got: it must be there as long as no newer one is.
@@ -71,7 +71,7 @@ internal sealed class EtcdLeaderAdapter
     public EtcdKeyValue? LastBatch { get; private set; }
 
     /// <summary>The batch of this member that etcd has taken, and not delivered yet: it must be there, too.</summary>
-    public string? StoredUnappliedBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
+    public string? StoredUndeliveredBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
 
     /// <summary>
     /// The newest batch that a durable snapshot of the member covers: this one must stay, and what was before it may
@@ -80,13 +80,13 @@ internal sealed class EtcdLeaderAdapter
     public long SnapshotRevision { get; private set; }
 
     /// <summary>Whether the member has got more than its durable snapshots hold.</summary>
-    public bool HasEntriesAfterSnapshot => _batchesAfterSnapshot.Count > 0;
+    public bool HasEntriesAfterSnapshot => _batchPositionsAfterSnapshot.Count > 0;
 
     /// <summary>Whether the member has to take what it got before more is delivered.</summary>
     public bool IsMemberLagging => _lastIndex - _matchIndex > MaxUnacknowledgedEntries;
 
     /// <summary>
-    /// When <see cref="DequeueBatch"/> is to be asked again although nothing has happened: commands gather until then.
+    /// When <see cref="DequeueBatchToPut"/> is to be asked again although nothing has happened: commands gather until then.
     /// </summary>
     public Instant LingerUntil { get; private set; } = Instant.DistantFuture;
 
@@ -97,7 +97,7 @@ internal sealed class EtcdLeaderAdapter
 
     public EtcdClusterClock ClusterClock { get; } = new();
 
-    private ulong FirstPendingCommandNumber => _nextCommandNumber - (ulong)_pendingCommands.Count;
+    private ulong FirstUnbatchedCommandNumber => _nextCommandNumber - (ulong)_unbatchedCommands.Count;
 
     /// <summary>Takes what the member says to its leader.</summary>
     public void ReceiveFromMember(PeerMessage message)
@@ -116,7 +116,7 @@ internal sealed class EtcdLeaderAdapter
             case AppendAccepted accepted:
                 _matchIndex = LogIndex.Max(_matchIndex, accepted.MatchIndex);
                 AcknowledgedSnapshotBytes =
-                    _hasInstalledSnapshot && accepted.MatchIndex >= _lastIndex
+                    _hasReceivedPeerSnapshot && accepted.MatchIndex >= _lastIndex
                         ? long.MaxValue
                         : AcknowledgedSnapshotBytes;
                 break;
@@ -128,38 +128,39 @@ internal sealed class EtcdLeaderAdapter
     }
 
     /// <summary>etcd answers, and so there is a leader.</summary>
-    public void SendHeartbeat() => Outbox.Add(new Heartbeat(LeaderTerm, LeaderCommit: default, Round: 0));
+    public void QueueHeartbeatToMember() =>
+        MessagesToMember.Add(new Heartbeat(FixedLeaderTerm, LeaderCommit: default, Round: 0));
 
     /// <summary>Gives the member a piece of another one's snapshot: the log goes on behind it.</summary>
-    public void SendSnapshotChunk(SnapshotChunk chunk)
+    public void QueueSnapshotChunkToMember(SnapshotChunk chunk)
     {
         ResetToSnapshot(chunk.LastIncludedIndex, chunk.LastIncludedTerm);
-        (_hasInstalledSnapshot, _inFlightBatchKey, _firstUncommittedCommandNumber) = (
+        (_hasReceivedPeerSnapshot, _inFlightBatchKey, _firstUncommittedCommandNumber) = (
             true,
             null,
-            FirstPendingCommandNumber
+            FirstUnbatchedCommandNumber
         ); // What was under way may be in it.
         if (chunk.Offset == 0)
         {
             (AcknowledgedSnapshotBytes, LastBatch) = (0, null); // It may be the second one in this life.
-            _batchesAfterSnapshot.Clear();
+            _batchPositionsAfterSnapshot.Clear();
         }
 
-        Outbox.Add(chunk with { Term = LeaderTerm });
+        MessagesToMember.Add(chunk with { Term = FixedLeaderTerm });
     }
 
     /// <summary>
     /// The next batch for etcd, if there is one. No other follows before this one is <see cref="OnBatchStored"/> and back.
     /// </summary>
-    public (string Name, ReadOnlyMemory<byte> Value)? DequeueBatch(Instant now)
+    public (string Name, ReadOnlyMemory<byte> Value)? DequeueBatchToPut(Instant now)
     {
         LingerUntil = Instant.DistantFuture;
-        var pendingCount = _pendingCommands.Count;
+        var pendingCount = _unbatchedCommands.Count;
         if (
             pendingCount == 0
             || _isPutInFlight
             || _inFlightBatchKey is not null
-            || ClusterClock.Estimate(now) is not { } clusterTimeMs
+            || ClusterClock.EstimateClusterTimeMs(now) is not { } clusterTimeMs
         )
         {
             return null;
@@ -171,9 +172,9 @@ internal sealed class EtcdLeaderAdapter
             return null;
         }
 
-        var batchId = new BatchId(_self, _incarnation, FirstPendingCommandNumber);
-        var value = BatchCodec.Write(clusterTimeMs, _pendingCommands);
-        _lingerPolicy.OnBatchSent(now, pendingCount, wasFull: _pendingCommands.Count > 0);
+        var batchId = new EtcdBatchId(_selfId, _incarnation, FirstUnbatchedCommandNumber);
+        var value = EtcdCommandBatchCodec.DequeueAndEncode(clusterTimeMs, _unbatchedCommands);
+        _lingerPolicy.OnBatchSent(now, pendingCount, wasFull: _unbatchedCommands.Count > 0);
         (_isPutInFlight, _inFlightBatchKey) = (true, batchId.ToKey(value));
         return (_inFlightBatchKey, value);
     }
@@ -191,9 +192,9 @@ internal sealed class EtcdLeaderAdapter
             first?.CreateRevision == LastBatchRevision
             && (
                 LastBatch is not null
-                    ? first.Name == LastBatch.Name
-                    : _hasInstalledSnapshot
-                        || !IsNewBatch(BatchId.TryParse(first) ?? throw first.CreateInvalidValueException())
+                    ? first.RelativeKey == LastBatch.RelativeKey
+                    : _hasReceivedPeerSnapshot
+                        || !IsNewBatch(EtcdBatchId.TryParse(first) ?? throw first.CreateInvalidValueException())
             )
         );
 
@@ -205,7 +206,7 @@ internal sealed class EtcdLeaderAdapter
     {
         foreach (var batch in batches)
         {
-            if (batch.CreateRevision > _appendedRevision) // Else a first try has come after the second.
+            if (batch.CreateRevision > _lastAppendedRevision) // Else a first try has come after the second.
             {
                 AppendBatch(batch, now);
             }
@@ -217,16 +218,16 @@ internal sealed class EtcdLeaderAdapter
     /// <summary>The member has a durable snapshot up to an entry.</summary>
     public void OnSnapshotSaved(LogIndex index)
     {
-        while (_batchesAfterSnapshot.TryPeek(out var oldest) && oldest.LastIndex <= index)
+        while (_batchPositionsAfterSnapshot.TryPeek(out var oldest) && oldest.LastIndex <= index)
         {
-            SnapshotRevision = _batchesAfterSnapshot.Dequeue().Revision;
+            SnapshotRevision = _batchPositionsAfterSnapshot.Dequeue().Revision;
         }
     }
 
     /// <summary>
     /// The reads that are to be answered once the member has all commands that are in etcd from now on.
     /// </summary>
-    public List<long> DequeueReads()
+    public List<long> DequeuePendingReadIds()
     {
         List<long> reads = [.. _pendingReadIds];
         _pendingReadIds.Clear();
@@ -239,10 +240,10 @@ internal sealed class EtcdLeaderAdapter
     /// <remarks>
     /// A put that lands before that is a repeat, or comes from an earlier boot: the state drops both (PROMISES 12).
     /// </remarks>
-    public List<KeyRange> GetMissingLogRanges()
+    public List<EtcdKeyRange> GetMissingLogRanges()
     {
-        List<KeyRange> ranges = [];
-        var from = BatchId.LogKeyPrefix;
+        List<EtcdKeyRange> ranges = [];
+        var from = EtcdBatchId.LogKeyPrefix;
         foreach (
             var lastKey in _lastBatchIdByMember
                 .Values.Select(batchId => batchId.ToString())
@@ -250,25 +251,25 @@ internal sealed class EtcdLeaderAdapter
                 .Take(MaxRangesPerTransaction)
         )
         {
-            ranges.Add(new KeyRange(from, lastKey[..(lastKey.LastIndexOf('/') + 1)]));
+            ranges.Add(new EtcdKeyRange(from, lastKey[..(lastKey.LastIndexOf('/') + 1)]));
             from = $"{lastKey}."; // It sorts behind the hyphen before any hash.
         }
 
-        return [.. ranges, KeyRange.ForKeyOrPrefix(BatchId.LogKeyPrefix) with { Start = from }];
+        return [.. ranges, EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix) with { Start = from }];
     }
 
     /// <summary>
     /// This is what was <see cref="GetMissingLogRanges"/>, with the floor, at some moment after the reads had come.
     /// </summary>
-    public void ConfirmReads(KeyReadResult result, List<long> reads)
+    public void ConfirmReads(EtcdReadResult result, List<long> reads)
     {
         var revision = result
-            .GetKeysWithPrefix(BatchId.LogKeyPrefix)
+            .GetKeyValuesWithPrefix(EtcdBatchId.LogKeyPrefix)
             .Select(batch => batch.CreateRevision)
             .Append(result.LogStartRevision)
             .Append(LastBatchRevision)
             .Max();
-        _confirmedReads.AddRange(reads.Select(requestId => (revision, requestId)));
+        _confirmedReadsAwaitingAppend.AddRange(reads.Select(requestId => (revision, requestId)));
         ReplyToConfirmedReads();
     }
 
@@ -276,56 +277,57 @@ internal sealed class EtcdLeaderAdapter
     {
         (_lastIndex, _matchIndex, _lastTerm) = (index, index, term);
         LastBatchRevision = SnapshotRevision = term.Value >> BatchOffsetBits;
-        _appendedRevision = LastBatchRevision > RestoredStateRevision ? LastBatchRevision - 1 : LastBatchRevision; // A snapshot may end within a batch, whose rest comes again.
+        _lastAppendedRevision = LastBatchRevision > RestoredStateRevision ? LastBatchRevision - 1 : LastBatchRevision; // A snapshot may end within a batch, whose rest comes again.
     }
 
-    private bool IsNewBatch(BatchId batchId) => batchId.IsAfter(_lastBatchIdByMember.GetValueOrDefault(batchId.Member));
+    private bool IsNewBatch(EtcdBatchId batchId) =>
+        batchId.IsAfter(_lastBatchIdByMember.GetValueOrDefault(batchId.Member));
 
     private void AppendBatch(EtcdKeyValue batch, Instant now)
     {
         if (
-            BatchId.TryParse(batch) is not { } batchId
-            || !BatchCodec.TryRead(batch.Value, out var clusterTimeMs, _decodedCommands)
+            EtcdBatchId.TryParse(batch) is not { } batchId
+            || !EtcdCommandBatchCodec.TryRead(batch.Value, out var clusterTimeMs, _decodedCommands)
         )
         {
             throw batch.CreateInvalidValueException();
         }
 
-        if (batch.Name == _inFlightBatchKey)
+        if (batch.RelativeKey == _inFlightBatchKey)
         {
-            (_inFlightBatchKey, _firstUncommittedCommandNumber) = (null, FirstPendingCommandNumber);
-            _lingerPolicy.OnBatchCommitted(now, _pendingCommands.Count);
+            (_inFlightBatchKey, _firstUncommittedCommandNumber) = (null, FirstUnbatchedCommandNumber);
+            _lingerPolicy.OnBatchCommitted(now, _unbatchedCommands.Count);
         }
         else if (
-            batchId.Member == _self
+            batchId.Member == _selfId
             && (
                 batchId with
                 {
                     FirstCommandNumber = batchId.FirstCommandNumber + (ulong)_decodedCommands.Count,
                 }
-            ).IsAfter(new BatchId(_self, _incarnation, _firstUncommittedCommandNumber))
+            ).IsAfter(new EtcdBatchId(_selfId, _incarnation, _firstUncommittedCommandNumber))
         )
         {
             // A later start; or this one, in a machine that was copied with its memory. Callers would get the answers
             // of others.
             throw new MemberInvariantException(
-                $"Another process orders as member {_self}: a copy of it runs, or this is one. Stop one of them, and start the other again."
+                $"Another process orders as member {_selfId}: a copy of it runs, or this is one. Stop one of them, and start the other again."
             );
         }
 
-        (LastBatchRevision, LastBatch, _appendedRevision) = (batch.CreateRevision, batch, batch.CreateRevision);
+        (LastBatchRevision, LastBatch, _lastAppendedRevision) = (batch.CreateRevision, batch, batch.CreateRevision);
         if (_decodedCommands is [var first, ..])
         {
             _lastBatchIdByMember[batchId.Member] = IsNewBatch(batchId)
                 ? batchId
                 : _lastBatchIdByMember.GetValueOrDefault(batchId.Member, batchId);
-            _decodedCommands[0] = CommandCodec.CopyWithTimestamp(first.Span, clusterTimeMs);
-            SendEntries();
+            _decodedCommands[0] = CommandCodec.CopyWithClusterTime(first.Span, clusterTimeMs);
+            QueueEntriesToMember();
         }
     }
 
     /// <summary>Gives the member the commands of the newest batch, but for those in its snapshot.</summary>
-    private void SendEntries()
+    private void QueueEntriesToMember()
     {
         var (previous, previousTerm) = (_lastIndex, _lastTerm);
         var skipCount = (int)
@@ -344,8 +346,8 @@ internal sealed class EtcdLeaderAdapter
 
         if (entries.Length > 0)
         {
-            _batchesAfterSnapshot.Enqueue((_lastIndex, LastBatchRevision));
-            Outbox.Add(new AppendRequest(LeaderTerm, previous, previousTerm, _lastIndex, entries));
+            _batchPositionsAfterSnapshot.Enqueue((_lastIndex, LastBatchRevision));
+            MessagesToMember.Add(new AppendRequest(FixedLeaderTerm, previous, previousTerm, _lastIndex, entries));
         }
     }
 
@@ -353,7 +355,9 @@ internal sealed class EtcdLeaderAdapter
     {
         if (forwarded.FirstCommandNumber > _nextCommandNumber)
         {
-            Outbox.Add(new ForwardRejected(_incarnation, _nextCommandNumber, HasMissingCommands: true, Reason: null));
+            MessagesToMember.Add(
+                new ForwardRejected(_incarnation, _nextCommandNumber, HasMissingCommands: true, Reason: null)
+            );
             return;
         }
 
@@ -363,20 +367,20 @@ internal sealed class EtcdLeaderAdapter
             _nextCommandNumber++
         )
         {
-            _pendingCommands.Enqueue(forwarded.Commands[(int)(_nextCommandNumber - forwarded.FirstCommandNumber)]);
+            _unbatchedCommands.Enqueue(forwarded.Commands[(int)(_nextCommandNumber - forwarded.FirstCommandNumber)]);
         }
     }
 
     private void ReplyToConfirmedReads()
     {
-        if (_confirmedReads.Count > 0)
+        if (_confirmedReadsAwaitingAppend.Count > 0)
         {
-            Outbox.AddRange(
-                _confirmedReads
-                    .Where(read => read.Revision <= _appendedRevision)
-                    .Select(read => new ReadIndexReply(LeaderTerm, read.RequestId, _lastIndex))
+            MessagesToMember.AddRange(
+                _confirmedReadsAwaitingAppend
+                    .Where(read => read.Revision <= _lastAppendedRevision)
+                    .Select(read => new ReadIndexReply(FixedLeaderTerm, read.RequestId, _lastIndex))
             );
-            _confirmedReads.RemoveAll(read => read.Revision <= _appendedRevision);
+            _confirmedReadsAwaitingAppend.RemoveAll(read => read.Revision <= _lastAppendedRevision);
         }
     }
 }

@@ -10,45 +10,45 @@ namespace Ordo.Server.Backends.Etcd;
 /// Whoever comes when the log is cut gets the snapshot of another member, through etcd, which both reach for certain.
 /// </summary>
 internal sealed class EtcdSnapshotTransfer(
-    EtcdKeyStore keys,
+    PrefixedEtcdStore keys,
     SynchronizedEtcdLeaderAdapter etcdLeader,
     LogBackendContext context
 )
 {
-    private readonly MemberId _self = context.Handshake.From;
+    private readonly MemberId _selfId = context.LocalHandshake.From;
 
-    private string SnapshotRequestKey => $"wanted/{_self}";
+    private string SnapshotRequestKey => $"wanted/{_selfId}";
 
     /// <summary>
     /// Tells where the snapshot ends with which the member begins, whatever was told before: it needs no other one.
     /// </summary>
-    public Task ResetTransferKeysAsync() =>
+    public Task PublishRevisionAndClearRequestAsync() =>
         keys.WriteAsync(
-            keys.CreatePutOp($"covered/{_self}", etcdLeader.Query(leader => leader.SnapshotRevision)),
+            keys.CreatePutOp($"covered/{_selfId}", etcdLeader.Query(leader => leader.SnapshotRevision)),
             keys.CreateDeleteOp(SnapshotRequestKey),
-            keys.CreateDeleteOp($"snapshot/{_self}/")
+            keys.CreateDeleteOp($"snapshot/{_selfId}/")
         );
 
     /// <summary>Asks for a snapshot, and gives it to the member.</summary>
-    public async Task ReceiveAsync(CancellationToken stop)
+    public async Task RequestAndInstallSnapshotAsync(CancellationToken stop)
     {
         await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, ""));
         while (
             (await keys.ReadAsync(SnapshotRequestKey))[SnapshotRequestKey]?.ValueAsText is not { Length: > 0 } sender
-            || !await TryInstallAsync(sender)
+            || !await TryDownloadAndInstallAsync(sender)
         )
         {
             await Task.Delay(EtcdBackend.MaintenanceInterval, stop);
         }
 
-        await ResetTransferKeysAsync();
+        await PublishRevisionAndClearRequestAsync();
     }
 
     /// <summary>Lays the newest snapshot out for each member that asks.</summary>
     /// <param name="freeBytes">How many bytes etcd may take.</param>
-    public async Task ServeRequestsAsync(KeyReadResult result, long freeBytes)
+    public async Task ServeRequestsAsync(EtcdReadResult result, long freeBytes)
     {
-        foreach (var request in result.GetKeysWithPrefix("wanted/").Where(request => request.Value.IsEmpty))
+        foreach (var request in result.GetKeyValuesWithPrefix("wanted/").Where(request => request.Value.IsEmpty))
         {
             if (etcdLeader.Query(leader => leader.SnapshotRevision) < result.LogStartRevision)
             {
@@ -62,17 +62,17 @@ internal sealed class EtcdSnapshotTransfer(
             }
             catch (CorruptFileException corruption)
             {
-                context.PostInput(new CorruptionInput(corruption.Summary)); // It is written anew, and lent the next time.
+                context.PostInput(new DiskCorruptionFoundInput(corruption.MessageWithoutAdvice)); // It is written anew, and lent the next time.
             }
         }
     }
 
     /// <summary>False when the member has not taken all of it: a disk without room forgets what it has.</summary>
-    private async Task<bool> TryInstallAsync(string sender)
+    private async Task<bool> TryDownloadAndInstallAsync(string sender)
     {
         for (var offset = 0L; offset < long.MaxValue; )
         {
-            if ((await keys.ReadAsync($"snapshot/{_self}/{sender}/{offset:x16}")).KeyValues is not [var stored])
+            if ((await keys.ReadAsync($"snapshot/{_selfId}/{sender}/{offset:x16}")).KeyValues is not [var stored])
             {
                 await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, "")); // A lender whose answer was lost has taken it back.
                 return false;
@@ -86,7 +86,7 @@ internal sealed class EtcdSnapshotTransfer(
                 );
             }
 
-            etcdLeader.Update(leader => leader.SendSnapshotChunk(chunk));
+            etcdLeader.UpdateAndPostMessages(leader => leader.QueueSnapshotChunkToMember(chunk));
             offset = offset + chunk.Bytes.Length < chunk.TotalBytes ? offset + chunk.Bytes.Length : long.MaxValue;
             if (!await etcdLeader.WaitUntilAsync(leader => leader.AcknowledgedSnapshotBytes >= offset))
             {
@@ -99,7 +99,7 @@ internal sealed class EtcdSnapshotTransfer(
 
     private async Task UploadAsync(EtcdKeyValue request, long freeBytes)
     {
-        var chunkPrefix = $"snapshot/{request.Name["wanted/".Length..]}/{_self}/";
+        var chunkPrefix = $"snapshot/{request.RelativeKey["wanted/".Length..]}/{_selfId}/";
         await keys.WriteAsync(keys.CreateDeleteOp(chunkPrefix));
         foreach (var part in context.ReadSnapshot())
         {
@@ -125,7 +125,12 @@ internal sealed class EtcdSnapshotTransfer(
             }
         }
 
-        if (!await keys.WriteIfAsync(keys.IfUnchanged(request), keys.CreatePutOp(request.Name, $"{_self}")))
+        if (
+            !await keys.WriteIfAsync(
+                keys.CreateUnchangedCondition(request),
+                keys.CreatePutOp(request.RelativeKey, $"{_selfId}")
+            )
+        )
         {
             await keys.WriteAsync(keys.CreateDeleteOp(chunkPrefix)); // Somebody else was quicker.
         }

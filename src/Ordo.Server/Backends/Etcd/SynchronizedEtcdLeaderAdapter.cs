@@ -13,8 +13,10 @@ internal sealed class SynchronizedEtcdLeaderAdapter(EtcdLeaderAdapter leader, Ac
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30); // A disk that is full saves nothing, and does not say so.
 
     private readonly Lock _lock = new();
-    private readonly TaskCompletionSource _closedSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private (Func<EtcdLeaderAdapter, bool> Condition, TaskCompletionSource Completion)? _waiter;
+    private readonly TaskCompletionSource _waitsCanceledSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private (Func<EtcdLeaderAdapter, bool> Condition, TaskCompletionSource ConditionMetSignal)? _conditionWaiter;
 
     public static Instant Now => new((long)Stopwatch.GetElapsedTime(0).TotalMicroseconds);
 
@@ -26,20 +28,20 @@ internal sealed class SynchronizedEtcdLeaderAdapter(EtcdLeaderAdapter leader, Ac
         }
     }
 
-    public void Update(Action<EtcdLeaderAdapter> update)
+    public void UpdateAndPostMessages(Action<EtcdLeaderAdapter> update)
     {
         lock (_lock)
         {
             update(leader);
-            foreach (var message in leader.Outbox)
+            foreach (var message in leader.MessagesToMember)
             {
                 post(new PeerMessageInput(BootstrapMachine.ExternalBackendMemberId, message));
             }
 
-            leader.Outbox.Clear();
-            if (_waiter is var (condition, completion) && condition(leader))
+            leader.MessagesToMember.Clear();
+            if (_conditionWaiter is var (condition, completion) && condition(leader))
             {
-                _waiter = null;
+                _conditionWaiter = null;
                 completion.SetResult();
             }
         }
@@ -51,10 +53,11 @@ internal sealed class SynchronizedEtcdLeaderAdapter(EtcdLeaderAdapter leader, Ac
     public async Task<bool> WaitUntilAsync(Func<EtcdLeaderAdapter, bool> condition)
     {
         var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        Update(_ => _waiter = (condition, completion));
-        return await Task.WhenAny(completion.Task, _closedSignal.Task, Task.Delay(WaitTimeout)) == completion.Task;
+        UpdateAndPostMessages(_ => _conditionWaiter = (condition, completion));
+        return await Task.WhenAny(completion.Task, _waitsCanceledSignal.Task, Task.Delay(WaitTimeout))
+            == completion.Task;
     }
 
     /// <summary>The member has ended: nobody waits for it any more.</summary>
-    public void Close() => _closedSignal.TrySetResult();
+    public void CancelWaits() => _waitsCanceledSignal.TrySetResult();
 }

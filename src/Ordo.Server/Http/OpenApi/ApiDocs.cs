@@ -28,7 +28,7 @@ internal static class ApiDocs
     /// <summary>
     /// Adds a route to the document; <see cref="RequestParameterValidator"/> holds requests against what it declares here.
     /// </summary>
-    public static void WithApiDocs(
+    public static void WithApiDocsAndValidation(
         this IEndpointConventionBuilder route,
         RequestDelegate handler,
         string tag,

@@ -13,7 +13,7 @@ internal static class OpenApiSchemas
             Type = JsonSchemaType.String,
             Pattern = "^[A-Za-z0-9._:-]{1,200}$",
             MinLength = 1,
-            MaxLength = SequenceName.MaxLength,
+            MaxLength = ResourceNameRules.MaxLength,
         };
 
     public static OpenApiSchema IdempotencyKey =>
@@ -241,7 +241,8 @@ internal static class OpenApiSchemas
             ("onlyCovered", BooleanWithDefault(false))
         );
 
-    public static OpenApiSchema MoveConsumerRequest => WithoutAdditionalProperties(Object(("next", CursorOrOffset)));
+    public static OpenApiSchema SetConsumerOffsetRequest =>
+        WithoutAdditionalProperties(Object(("next", CursorOrOffset)));
 
     /// <summary>A position in one topic. Clients treat it as opaque.</summary>
     public static OpenApiSchema Cursor => new() { Type = JsonSchemaType.String, Pattern = "^[0-9]+-[0-9]+$" };
@@ -318,9 +319,9 @@ internal static class OpenApiSchemas
 
     public static OpenApiSchema UserList => Object(("users", ListOf(User)));
 
-    public static OpenApiSchema QuotaList => Object(("quotas", ListOf(Quota)));
+    public static OpenApiSchema QuotaList => Object(("quotas", ListOf(QuotaUsageEntry)));
 
-    public static OpenApiSchema Quota =>
+    public static OpenApiSchema QuotaUsageEntry =>
         Object(
             ("user", Nullable(JsonSchemaType.String)),
             ("resource", AnyString),
@@ -378,7 +379,7 @@ internal static class OpenApiSchemas
     private static OpenApiSchema KeyRetentionMs =>
         IntegerRange(IdempotencyKeyRules.MinRetentionMs, IdempotencyKeyRules.MaxRetentionMs);
 
-    private static OpenApiSchema MaxMessageAgeMs => IntegerRange(0, CommandCodec.MaxTimeMs);
+    private static OpenApiSchema MaxMessageAgeMs => IntegerRange(0, CommandCodec.MaxUnixTimeMs);
 
     private static OpenApiSchema Integer => new() { Type = JsonSchemaType.Integer, Format = "int64" };
 

@@ -31,7 +31,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
         {
             if (_pendingBuffer.Length < MaxPendingBytes && !_isClosed)
             {
-                FrameCodec.Write(_pendingBuffer, message);
+                PeerFrameCodec.Write(_pendingBuffer, message);
                 _pendingFrameCount++;
             }
         }
@@ -48,7 +48,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
             }
 
             _isSending = true;
-            _sendTask = SendAsync();
+            _sendTask = SendPendingFramesAsync();
         }
     }
 
@@ -64,7 +64,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
         }
     }
 
-    private async Task SendAsync()
+    private async Task SendPendingFramesAsync()
     {
         try
         {

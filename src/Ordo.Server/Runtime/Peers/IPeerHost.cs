@@ -17,7 +17,7 @@ internal interface IPeerHost
     /// <summary>Whether the cluster has ordered that its members speak nothing else.</summary>
     bool RequiresTls { get; }
 
-    Handshake BeginHandshake(MemberId peer);
+    Handshake CreateOutgoingHandshake(MemberId peer);
 
     /// <summary>Judges a peer's greeting: the reason to close, or null. It sees to the line that says so.</summary>
     string? HandleHandshake(Handshake handshake);
@@ -28,10 +28,10 @@ internal interface IPeerHost
     void OnDialFailed(MemberId peer, bool isReachable);
 
     /// <summary>The connection dialed to a peer is open.</summary>
-    void OnLinkUp(MemberId peer);
+    void OnOutboundConnectionOpened(MemberId peer);
 
     /// <summary>The connection that a peer dialed is closed.</summary>
-    void OnLinkDown(MemberId peer);
+    void OnInboundConnectionClosed(MemberId peer);
 
     /// <summary>Takes a message; waits while the member is behind.</summary>
     ValueTask HandleMessageAsync(MemberId from, PeerMessage message);

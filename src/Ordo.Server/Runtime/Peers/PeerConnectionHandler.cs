@@ -37,23 +37,23 @@ internal sealed partial class PeerConnectionHandler(
             ?.Abort(new ConnectionAbortedException("The peer has connected anew, or was removed."));
         try
         {
-            await ReceiveAsync(peer, connection);
+            await RunReceiveLoopAsync(peer, connection);
         }
         catch (Exception failure) when (IsDisconnect(failure))
         {
             LogConnectionClosed(peer.Value, failure.Message);
         }
 
-        if (RemoveConnection(peer, connection))
+        if (RemoveConnectionIfCurrent(peer, connection))
         {
-            host.OnLinkDown(peer);
+            host.OnInboundConnectionClosed(peer);
         }
     }
 
     /// <summary>
     /// Ends the connections of those who do not belong to the cluster any more, or speak no TLS where that is needed.
     /// </summary>
-    public void CloseAllExcept(IReadOnlyCollection<MemberId> members, bool requiresTls)
+    public void RestrictConnectionsToMembers(IReadOnlyCollection<MemberId> members, bool requiresTls)
     {
         List<ConnectionContext> toClose;
         lock (_lock)
@@ -97,7 +97,7 @@ internal sealed partial class PeerConnectionHandler(
     }
 
     /// <summary>A connection has ended. Gives whether it was the newest of its peer.</summary>
-    private bool RemoveConnection(MemberId peer, ConnectionContext connection)
+    private bool RemoveConnectionIfCurrent(MemberId peer, ConnectionContext connection)
     {
         lock (_lock)
         {
@@ -134,8 +134,8 @@ internal sealed partial class PeerConnectionHandler(
             }
             else
             {
-                rejection = host.HandleHandshake(handshake with { IsAuthenticated = isAuthenticated });
-                HandshakeCodec.Write(response, host.BeginHandshake(handshake.From)); // Refused or not: members meet before their cluster is formed.
+                rejection = host.HandleHandshake(handshake with { ArrivedOverMutualTls = isAuthenticated });
+                HandshakeCodec.Write(response, host.CreateOutgoingHandshake(handshake.From)); // Refused or not: members meet before their cluster is formed.
             }
 
             await connection.Transport.Output.WriteAsync(response.WrittenMemory, linked.Token);
@@ -153,7 +153,7 @@ internal sealed partial class PeerConnectionHandler(
     {
         lock (_lock)
         {
-            if (!_rejectionLogThrottle.ShouldLog(reason))
+            if (!_rejectionLogThrottle.TryAcquireLogPermit(reason))
             {
                 return;
             }
@@ -162,7 +162,7 @@ internal sealed partial class PeerConnectionHandler(
         LogConnectionRejected(connection.RemoteEndPoint?.ToString(), reason);
     }
 
-    private async Task ReceiveAsync(MemberId peer, ConnectionContext connection)
+    private async Task RunReceiveLoopAsync(MemberId peer, ConnectionContext connection)
     {
         var input = connection.Transport.Input;
         using var idle = new CancellationTokenSource(IdleTimeout, time);
@@ -177,9 +177,9 @@ internal sealed partial class PeerConnectionHandler(
             idle.CancelAfter(Timeout.InfiniteTimeSpan); // While the member is behind, it is not the peer that is silent.
             var received = read.Buffer;
             var state = FrameReadStatus.Incomplete;
-            while ((state = FrameCodec.TryRead(ref received, out var payload)) == FrameReadStatus.Complete)
+            while ((state = PeerFrameCodec.TryRead(ref received, out var payload)) == FrameReadStatus.Complete)
             {
-                if (MessageCodec.TryRead(payload) is not { } message)
+                if (PeerMessageCodec.TryRead(payload) is not { } message)
                 {
                     state = FrameReadStatus.Malformed;
                     break;

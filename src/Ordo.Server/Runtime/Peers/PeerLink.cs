@@ -21,12 +21,12 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan UnreachableWarningDelay = TimeSpan.FromSeconds(5); // A peer out of reach is worth a line then: a restart takes less.
 
-    private readonly MemberId _peer;
+    private readonly MemberId _peerId;
     private readonly IPeerHost _host;
     private readonly ILogger _log;
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _stopSource = new();
-    private readonly Task _runTask;
+    private readonly CancellationTokenSource _disposeTokenSource = new();
+    private readonly Task _dialLoopTask;
     private volatile FrameSender? _frameSender;
     private int _endpointIndex;
     private bool _tryPlaintextNext; // For the next connection only: the peer may speak TLS by the one after it.
@@ -36,22 +36,22 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     public PeerLink(MemberId peer, IReadOnlyList<DnsEndPoint> endpoints, IPeerHost host, ILogger log, TimeProvider time)
     {
-        _peer = peer;
-        Endpoints = endpoints;
+        _peerId = peer;
+        CandidateEndpoints = endpoints;
         _host = host;
         _log = log;
         _time = time;
         _disconnectedAt = time.GetTimestamp();
-        _runTask = Task.Run(RunAsync);
+        _dialLoopTask = Task.Run(RunDialLoopAsync);
     }
 
     /// <summary>Where the peer is looked for, one after the other.</summary>
-    public IReadOnlyList<DnsEndPoint> Endpoints { get; }
+    public IReadOnlyList<DnsEndPoint> CandidateEndpoints { get; }
 
     /// <summary>Whether the newest connection speaks no TLS.</summary>
     public bool IsPlaintext { get; private set; }
 
-    private DnsEndPoint CurrentEndpoint => Endpoints[_endpointIndex % Endpoints.Count];
+    private DnsEndPoint CurrentEndpoint => CandidateEndpoints[_endpointIndex % CandidateEndpoints.Count];
 
     public void Enqueue(PeerMessage message) => _frameSender?.Enqueue(message);
 
@@ -59,25 +59,25 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stopSource.CancelAsync();
-        await _runTask;
-        _stopSource.Dispose();
+        await _disposeTokenSource.CancelAsync();
+        await _dialLoopTask;
+        _disposeTokenSource.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunDialLoopAsync()
     {
         var retryDelay = InitialRetryDelay;
-        while (!_stopSource.IsCancellationRequested)
+        while (!_disposeTokenSource.IsCancellationRequested)
         {
             var isReachable = false;
             try
             {
                 using var socket = CreateSocket();
-                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
+                using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_disposeTokenSource.Token);
                 timeout.CancelAfter(DialTimeout);
                 await ConnectAsync(socket, CurrentEndpoint, timeout.Token);
                 isReachable = true;
-                if (await OpenStreamAsync(socket, timeout.Token) is { } stream)
+                if (await OpenStreamAndHandshakeAsync(socket, timeout.Token) is { } stream)
                 {
                     retryDelay = InitialRetryDelay;
                     await using (stream)
@@ -91,9 +91,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
             {
                 ReportConnectionError(DescribeError(failure));
-                if (!_stopSource.IsCancellationRequested)
+                if (!_disposeTokenSource.IsCancellationRequested)
                 {
-                    _host.OnDialFailed(_peer, isReachable);
+                    _host.OnDialFailed(_peerId, isReachable);
                 }
             }
 
@@ -103,7 +103,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
             }
 
             _endpointIndex++;
-            await Task.Delay(retryDelay, _stopSource.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(retryDelay, _disposeTokenSource.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             retryDelay = retryDelay * 2 > MaxRetryDelay ? MaxRetryDelay : retryDelay * 2;
         }
     }
@@ -143,7 +144,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     }
 
     /// <summary>Exchanges handshakes. Returns null if either side rejects the connection.</summary>
-    private async Task<Stream?> OpenStreamAsync(Socket socket, CancellationToken cancellation)
+    private async Task<Stream?> OpenStreamAndHandshakeAsync(Socket socket, CancellationToken cancellation)
     {
         var usePlaintext = _tryPlaintextNext && !_host.RequiresTls;
         _tryPlaintextNext = false;
@@ -159,7 +160,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         {
             _tryPlaintextNext = !_host.RequiresTls;
             ReportConnectionError("it speaks no TLS.");
-            _host.OnDialFailed(_peer, isReachable: true);
+            _host.OnDialFailed(_peerId, isReachable: true);
             return null;
         }
 
@@ -167,7 +168,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var isAccepted = false;
         try
         {
-            isAccepted = await HandshakeAsync(stream, cancellation);
+            isAccepted = await ExchangeAndValidateHandshakesAsync(stream, cancellation);
             return isAccepted ? stream : null;
         }
         finally
@@ -179,25 +180,25 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
     }
 
-    private async Task<bool> HandshakeAsync(Stream stream, CancellationToken stop)
+    private async Task<bool> ExchangeAndValidateHandshakesAsync(Stream stream, CancellationToken stop)
     {
-        var (handshake, error) = await ExchangeHandshakesAsync(stream, _host.BeginHandshake(_peer), stop);
-        error ??= handshake!.From.Value == _peer.Value ? null : $"member {handshake.From} answers there.";
+        var (handshake, error) = await ExchangeHandshakesAsync(stream, _host.CreateOutgoingHandshake(_peerId), stop);
+        error ??= handshake!.From.Value == _peerId.Value ? null : $"member {handshake.From} answers there.";
         if (error is not null)
         {
             ReportConnectionError(error);
-            _host.OnDialFailed(_peer, isReachable: true);
+            _host.OnDialFailed(_peerId, isReachable: true);
             return false;
         }
 
-        handshake = handshake! with { IsAuthenticated = stream is SslStream, IsResponse = true };
-        return _host.HandleHandshake(handshake) is null && handshake.From == _peer; // Why not is told there; a later life of the member gets its own connection.
+        handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream, IsReplyToOutboundDial = true };
+        return _host.HandleHandshake(handshake) is null && handshake.From == _peerId; // Why not is told there; a later life of the member gets its own connection.
     }
 
     /// <summary>Asks who is there, without taking part in anything.</summary>
     /// <returns>The handshake or the reason why there is none, and whether the TCP connection was accepted.</returns>
     /// <param name="certificates">Null to ask in clear.</param>
-    public static async Task<(Handshake? Handshake, string? Error, bool IsReachable)> ProbeAsync(
+    public static async Task<(Handshake? Handshake, string? Error, bool IsReachable)> ProbeWithHandshakeAsync(
         DnsEndPoint address,
         Handshake handshake,
         MemberCertificates? certificates
@@ -251,11 +252,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
     {
         if (_hasWarnedUnreachable)
         {
-            LogReconnected(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
+            LogReconnected(_peerId.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
         }
         else
         {
-            LogConnected(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
+            LogConnected(_peerId.Value, CurrentEndpoint.Host, CurrentEndpoint.Port);
         }
 
         _lastError = null;
@@ -264,11 +265,11 @@ internal sealed partial class PeerLink : IAsyncDisposable
 
     private async Task RunConnectionAsync(Stream stream)
     {
-        using var connectionClosed = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
+        using var connectionClosed = CancellationTokenSource.CreateLinkedTokenSource(_disposeTokenSource.Token);
         var sender = new FrameSender(stream, _host.Metrics, connectionClosed);
         ReportConnected();
         _frameSender = sender;
-        _host.OnLinkUp(_peer);
+        _host.OnOutboundConnectionOpened(_peerId);
         await WaitForCloseAsync(stream, connectionClosed);
         _frameSender = null;
         await sender.CloseAsync();
@@ -306,8 +307,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
         {
             var read = await pipe.ReadAsync(stop);
             var received = read.Buffer;
-            var state = FrameCodec.TryRead(ref received, out var payload);
-            if (state == FrameReadStatus.Incomplete && received.Length > HandshakeCodec.MaxBytes)
+            var state = PeerFrameCodec.TryRead(ref received, out var payload);
+            if (state == FrameReadStatus.Incomplete && received.Length > HandshakeCodec.MaxHandshakeBytes)
             {
                 state = FrameReadStatus.Malformed;
             }
@@ -338,7 +339,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     /// </summary>
     private void ReportConnectionError(string error)
     {
-        if (_stopSource.IsCancellationRequested)
+        if (_disposeTokenSource.IsCancellationRequested)
         {
             return;
         }
@@ -352,11 +353,17 @@ internal sealed partial class PeerLink : IAsyncDisposable
         if (!_hasWarnedUnreachable && downtime >= UnreachableWarningDelay)
         {
             _hasWarnedUnreachable = true;
-            LogUnreachable(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port, (int)downtime.TotalSeconds, error);
+            LogUnreachable(
+                _peerId.Value,
+                CurrentEndpoint.Host,
+                CurrentEndpoint.Port,
+                (int)downtime.TotalSeconds,
+                error
+            );
         }
         else if (error != _lastError)
         {
-            LogNotConnected(_peer.Value, CurrentEndpoint.Host, CurrentEndpoint.Port, error);
+            LogNotConnected(_peerId.Value, CurrentEndpoint.Host, CurrentEndpoint.Port, error);
         }
 
         _lastError = error;

@@ -19,28 +19,28 @@ internal sealed class PeerLinks(
     Func<MemberId, IReadOnlyList<DnsEndPoint>, PeerLink> dial
 ) : IAsyncDisposable
 {
-    private readonly List<Task> _closeTasks = [];
-    private readonly Dictionary<int, Handshake> _lastHandshakes = [];
+    private readonly List<Task> _linkDisposalTasks = [];
+    private readonly Dictionary<int, Handshake> _lastReceivedHandshakes = [];
     private FrozenDictionary<MemberId, PeerLink> _links = FrozenDictionary<MemberId, PeerLink>.Empty;
 
     public int Count => _links.Count;
 
     /// <summary>How a member greeted last; null when it has not.</summary>
-    public Handshake? GetLastHandshake(int member)
+    public Handshake? GetLastReceivedHandshake(int member)
     {
-        lock (_lastHandshakes)
+        lock (_lastReceivedHandshakes)
         {
-            return _lastHandshakes.GetValueOrDefault(member);
+            return _lastReceivedHandshakes.GetValueOrDefault(member);
         }
     }
 
     /// <summary>A member has greeted. Gives whether it is somewhere else than before.</summary>
-    public bool RecordHandshake(Handshake handshake)
+    public bool RecordReceivedHandshake(Handshake handshake)
     {
-        lock (_lastHandshakes)
+        lock (_lastReceivedHandshakes)
         {
-            var previous = _lastHandshakes.GetValueOrDefault(handshake.From.Value);
-            _lastHandshakes[handshake.From.Value] = handshake;
+            var previous = _lastReceivedHandshakes.GetValueOrDefault(handshake.From.Value);
+            _lastReceivedHandshakes[handshake.From.Value] = handshake;
             return previous?.PeerAddress != handshake.PeerAddress;
         }
     }
@@ -62,22 +62,22 @@ internal sealed class PeerLinks(
             {
                 links[member] =
                     _links.TryGetValue(member, out var link)
-                    && link.Endpoints.SequenceEqual(endpoints)
-                    && !(configuration is { IsSecure: true } && link.IsPlaintext)
+                    && link.CandidateEndpoints.SequenceEqual(endpoints)
+                    && !(configuration is { RequiresPeerTls: true } && link.IsPlaintext)
                         ? link
                         : dial(member, endpoints);
             }
         }
 
-        _closeTasks.AddRange(_links.Values.Except(links.Values).Select(link => link.DisposeAsync().AsTask()));
+        _linkDisposalTasks.AddRange(_links.Values.Except(links.Values).Select(link => link.DisposeAsync().AsTask()));
         Volatile.Write(ref _links, links.ToFrozenDictionary());
     }
 
     /// <summary>This member greets as somebody else from now on: its connections of before end.</summary>
     public void ReconnectAll()
     {
-        var links = _links.ToFrozenDictionary(link => link.Key, link => dial(link.Key, link.Value.Endpoints));
-        _closeTasks.AddRange(_links.Values.Select(link => link.DisposeAsync().AsTask()));
+        var links = _links.ToFrozenDictionary(link => link.Key, link => dial(link.Key, link.Value.CandidateEndpoints));
+        _linkDisposalTasks.AddRange(_links.Values.Select(link => link.DisposeAsync().AsTask()));
         Volatile.Write(ref _links, links);
     }
 
@@ -106,7 +106,7 @@ internal sealed class PeerLinks(
             await link.DisposeAsync();
         }
 
-        await Task.WhenAll(_closeTasks);
+        await Task.WhenAll(_linkDisposalTasks);
     }
 
     /// <summary>Learners need nothing of each other.</summary>
@@ -120,13 +120,13 @@ internal sealed class PeerLinks(
 
     private List<DnsEndPoint> GetEndpoints(int member, string peerAddress)
     {
-        lock (_lastHandshakes)
+        lock (_lastReceivedHandshakes)
         {
             return
             [
                 .. new[]
                 {
-                    MemberAddress.TryParse(_lastHandshakes.GetValueOrDefault(member)?.PeerAddress ?? ""),
+                    MemberAddress.TryParse(_lastReceivedHandshakes.GetValueOrDefault(member)?.PeerAddress ?? ""),
                     MemberAddress.TryParse(peerAddress),
                     configured.FirstOrDefault(other => other.Id == member)?.PeerEndPoint,
                 }

@@ -10,7 +10,7 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<MemberId, LogThrottle> _logThrottles = [];
-    private readonly Dictionary<MemberId, string> _reasons = [];
+    private readonly Dictionary<MemberId, string> _rejectionReasonsByPeer = [];
 
     /// <summary>Why the peer with the lowest number among those refused is so; null when none is.</summary>
     public string? CurrentReason
@@ -19,7 +19,9 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
         {
             lock (_lock)
             {
-                return _reasons.Count == 0 ? null : _reasons.MinBy(pair => pair.Key.Value).Value;
+                return _rejectionReasonsByPeer.Count == 0
+                    ? null
+                    : _rejectionReasonsByPeer.MinBy(pair => pair.Key.Value).Value;
             }
         }
     }
@@ -34,17 +36,17 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
         {
             if (rejection is null or { IsTransient: true })
             {
-                _reasons.Remove(peer);
+                _rejectionReasonsByPeer.Remove(peer);
                 return false;
             }
 
-            _reasons[peer] = rejection.Reason;
+            _rejectionReasonsByPeer[peer] = rejection.Reason;
             if (!_logThrottles.TryGetValue(peer, out var throttle))
             {
                 _logThrottles[peer] = throttle = new LogThrottle(time);
             }
 
-            return throttle.ShouldLog(rejection.Reason);
+            return throttle.TryAcquireLogPermit(rejection.Reason);
         }
     }
 }

@@ -17,13 +17,13 @@ internal sealed record MemberCertificates(
     private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
 
     /// <summary>When its own certificate is valid no more.</summary>
-    public DateTimeOffset ExpiresAt => new(OwnCertificate.TargetCertificate.NotAfter);
+    public DateTimeOffset OwnCertificateExpiresAt => new(OwnCertificate.TargetCertificate.NotAfter);
 
     /// <summary>What the accepting side of a connection asks for.</summary>
     /// <param name="requireMember">
     /// Whether the other side must be a member; else it may show a certificate of the authority, or none.
     /// </param>
-    public SslServerAuthenticationOptions CreateServerOptions(bool requireMember) =>
+    public SslServerAuthenticationOptions CreateTlsServerOptions(bool requireMember) =>
         new()
         {
             ServerCertificateContext = OwnCertificate,
@@ -81,7 +81,7 @@ internal static class PeerTls
                     ClientCertificateContext = certificates.OwnCertificate,
                     CertificateChainPolicy = certificates.CreateChainPolicy(),
                     RemoteCertificateValidationCallback = (_, _, chain, errors) =>
-                        (validationError = ValidateCertificate(host, chain, errors)) is null,
+                        (validationError = ValidateServerCertificate(host, chain, errors)) is null,
                 },
                 stop
             );
@@ -100,7 +100,7 @@ internal static class PeerTls
     }
 
     /// <summary>Why a certificate is of no use, in one sentence; null when nothing is wrong with it.</summary>
-    private static string? ValidateCertificate(string host, X509Chain? chain, SslPolicyErrors errors) =>
+    private static string? ValidateServerCertificate(string host, X509Chain? chain, SslPolicyErrors errors) =>
         errors == SslPolicyErrors.None ? null
         : errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "it shows no certificate."
         : chain?.ChainStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid)) == true

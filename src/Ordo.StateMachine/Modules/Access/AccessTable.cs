@@ -6,20 +6,20 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>The users and their permissions. While there are no users, every client may do everything.</summary>
-public sealed class AccessTable : IStateFeature
+public sealed class AccessTable : IStateMachineModule
 {
     private const int MaxUsers = 1000;
 
-    private readonly ContentHash _contentHash;
+    private readonly IncrementalStateHash _contentHash;
     private readonly SessionTable _sessions;
-    private readonly UserRevocationTable _revocations;
-    private readonly Dictionary<Principal, AccessUser> _byPrincipal = [];
+    private readonly UserRevocationTable _userRevocations;
+    private readonly Dictionary<Principal, AccessUser> _usersByPrincipal = [];
 
-    internal AccessTable(ContentHash contentHash, SessionTable sessions)
+    internal AccessTable(IncrementalStateHash contentHash, SessionTable sessions)
     {
         _contentHash = contentHash;
         _sessions = sessions;
-        _revocations = new UserRevocationTable(contentHash);
+        _userRevocations = new UserRevocationTable(contentHash);
     }
 
     /// <summary>The users, sorted by name. Each change creates a new list, so other threads may keep one.</summary>
@@ -30,16 +30,16 @@ public sealed class AccessTable : IStateFeature
     public bool IsAllowed(Principal principal, Permission permission, string name) =>
         TryResolveUser(principal, out var user) && (user is null || user.HasPermission(permission, name));
 
-    /// <inheritdoc cref="OrdoState.RevokeCertificates"/>
-    internal void RevokeCertificates(string? name, long timeMs)
+    /// <inheritdoc cref="OrdoState.RecordUserRevocation"/>
+    internal void RecordUserRevocation(string? name, long timeMs)
     {
         if (name is null)
         {
-            _revocations.AddForAllNames(timeMs);
+            _userRevocations.AddForAllNames(timeMs);
         }
         else
         {
-            _revocations.Add(name, timeMs);
+            _userRevocations.Add(name, timeMs);
         }
     }
 
@@ -52,11 +52,11 @@ public sealed class AccessTable : IStateFeature
         {
             PrincipalKind.System => true,
             PrincipalKind.Anonymous => Users.Count == 0,
-            _ => _byPrincipal.TryGetValue(principal, out user),
+            _ => _usersByPrincipal.TryGetValue(principal, out user),
         };
     }
 
-    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var request = SetAccessCommand.Read(command.Kind, ref fields);
@@ -75,7 +75,7 @@ public sealed class AccessTable : IStateFeature
         var users = Users.Where(user => user != existing).ToList();
         if (!isRevocation)
         {
-            users.Add(ApplyGrant(request, existing, context.Position));
+            users.Add(BuildUserFromGrant(request, existing, context.LogPosition));
         }
 
         if (users.Count > MaxUsers)
@@ -83,7 +83,7 @@ public sealed class AccessTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.UserLimitExceeded);
         }
 
-        if (!users.Exists(user => user.IsAdmin))
+        if (!users.Exists(user => user.IsClusterAdmin))
         {
             return CommandResult.FromStatus(CommandStatus.NoAdminRemaining);
         }
@@ -91,28 +91,28 @@ public sealed class AccessTable : IStateFeature
         if (isRevocation)
         {
             _sessions.CloseAllOwnedBy(existing!.Id);
-            _revocations.Add(existing.Name, command.Header.WallClockMs.GetValueOrDefault());
+            _userRevocations.Add(existing.Name, command.Header.WallClockMs.GetValueOrDefault());
         }
 
         ReplaceUsers(users);
         return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = existing is not null };
     }
 
-    void IStateFeature.RemoveExpired(long timeMs) { }
+    void IStateMachineModule.RemoveExpired(long timeMs) { }
 
-    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
+    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
     {
         sections.Add(new UsersSnapshotSection(Users));
-        sections.Add(_revocations.CaptureSnapshot());
+        sections.Add(_userRevocations.CaptureSnapshot());
     }
 
-    bool? IStateFeature.TryLoadSnapshotRecord(
+    bool? IStateMachineModule.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -121,19 +121,19 @@ public sealed class AccessTable : IStateFeature
         kind switch
         {
             RecordKind.User => TryLoadUser(ref fields),
-            RecordKind.Revocation => _revocations.TryLoadSnapshotRecord(ref fields),
+            RecordKind.UserRevocation => _userRevocations.TryLoadSnapshotRecord(ref fields),
             _ => null,
         };
 
     /// <summary>Returns the user that a grant creates or updates. A new token gets a new ID.</summary>
-    private AccessUser ApplyGrant(SetAccessCommand request, AccessUser? existing, ulong position)
+    private AccessUser BuildUserFromGrant(SetAccessCommand request, AccessUser? existing, ulong position)
     {
         var user = existing
             ?? request.RequestedUser with
             {
                 Id = position,
                 TokenId = position,
-                CertificatesValidAfterMs = _revocations.GetLastRevokedAtMs(request.UserName),
+                CertificatesValidAfterMs = _userRevocations.GetLastRevokedAtMs(request.UserName),
             };
         if (!request.TokenHash.IsEmpty && !request.TokenHash.Span.SequenceEqual(user.TokenHash.Span))
         {
@@ -172,12 +172,12 @@ public sealed class AccessTable : IStateFeature
         }
 
         Users = [.. users.OrderBy(user => user.Name, StringComparer.Ordinal)];
-        _byPrincipal.Clear();
+        _usersByPrincipal.Clear();
         foreach (var user in Users)
         {
             _contentHash.Add(new UserRow(user));
-            _byPrincipal[user.TokenPrincipal] = user;
-            _byPrincipal[user.CertificatePrincipal] = user;
+            _usersByPrincipal[user.TokenPrincipal] = user;
+            _usersByPrincipal[user.CertificatePrincipal] = user;
         }
     }
 
@@ -195,7 +195,7 @@ public sealed class AccessTable : IStateFeature
 
     private sealed class UsersSnapshotSection(IReadOnlyList<AccessUser> users) : ISnapshotSection
     {
-        public RecordKind Kind => RecordKind.User;
+        public RecordKind FirstRecordKind => RecordKind.User;
 
         public void WriteTo(StateSnapshotWriter writer)
         {

@@ -30,7 +30,7 @@ public readonly record struct AccessRule(Permission Permission, string NamePrefi
 /// </param>
 public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IReadOnlyList<AccessRule> Rules)
 {
-    public const int TokenHashBytes = 32;
+    public const int TokenHashLength = 32;
 
     /// <summary>The share of each quota that a user gets by default, unless the user is a cluster admin.</summary>
     public const int DefaultQuotaPercent = 25;
@@ -57,14 +57,14 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     public Principal CertificatePrincipal => new(PrincipalKind.Certificate, Id);
 
     /// <summary>Whether the user has the admin permission on all names, and so administers the cluster.</summary>
-    public bool IsAdmin => HasPermission(Permission.Admin, "");
+    public bool IsClusterAdmin => HasPermission(Permission.Admin, "");
 
     /// <summary>The share of each quota that the user may use, with the default applied.</summary>
     public int EffectiveQuotaPercent
     {
         get
         {
-            var defaultPercent = IsAdmin ? 100 : DefaultQuotaPercent;
+            var defaultPercent = IsClusterAdmin ? 100 : DefaultQuotaPercent;
             return QuotaPercent > 0 ? QuotaPercent : defaultPercent;
         }
     }
@@ -85,11 +85,11 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
 
     /// <summary>One line that says what is wrong, or null.</summary>
     internal string? Validate() =>
-        SequenceName.Validate(Name, subject: "user")
+        ResourceNameRules.Validate(Name, subject: "user")
         ?? (
-            TokenHash.Length is 0 or TokenHashBytes
+            TokenHash.Length is 0 or TokenHashLength
                 ? null
-                : $"The hash of a token has {TokenHashBytes} bytes, not {TokenHash.Length}."
+                : $"The hash of a token has {TokenHashLength} bytes, not {TokenHash.Length}."
         )
         ?? (Rules.Count <= MaxRules ? null : $"A user has at most {MaxRules} rights, not {Rules.Count}.")
         ?? (QuotaPercent is >= 0 and <= 100 ? null : $"A user's quota must be 1 to 100 percent, not {QuotaPercent}.")
@@ -97,7 +97,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
             .Select(rule =>
                 rule.Permission is Permission.None or > Permission.Admin ? "A right is read, write or admin."
                 : rule.NamePrefix.Length == 0 ? null
-                : SequenceName.Validate(rule.NamePrefix, subject: "prefix")
+                : ResourceNameRules.Validate(rule.NamePrefix, subject: "prefix")
             )
             .FirstOrDefault(error => error is not null);
 
@@ -118,7 +118,7 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
     internal static AccessUser Read(scoped ref ByteReader reader)
     {
         var (name, tokenHash) = (reader.ReadString(), reader.ReadLengthPrefixedBytes().ToArray());
-        var rules = new AccessRule[reader.ReadBoundedInt32(MaxRules)];
+        var rules = new AccessRule[reader.ReadBoundedVarInt32(MaxRules)];
         for (var index = 0; index < rules.Length && !reader.HasFailed; index++)
         {
             rules[index] = new AccessRule((Permission)reader.ReadByte(), reader.ReadString());

@@ -14,10 +14,10 @@ public static class CommandPermissions
     /// <summary>Returns whether a user may send an encoded command. This allocates nothing.</summary>
     internal static bool IsAllowed(AccessUser user, in EncodedCommand command)
     {
-        Span<char> name = stackalloc char[SequenceName.MaxLength];
+        Span<char> name = stackalloc char[ResourceNameRules.MaxLength];
         return user.HasPermission(
             GetRequiredPermission(command.Kind),
-            name[..Encoding.ASCII.GetChars(command.TargetName, name)]
+            name[..Encoding.ASCII.GetChars(command.SequenceOrTopicName, name)]
         );
     }
 
@@ -42,7 +42,7 @@ public static class CommandPermissions
             CreateSequenceCommand create => create.Name,
             RemoveSequenceCommand remove => remove.Name,
             SetKeyRetentionCommand set => set.Name,
-            ReleaseFenceCommand release => release.Name,
+            ReleaseFenceCommand release => release.SequenceName,
             RegisterCommand register => register.RegisterName,
             TopicCommand topic => topic.TopicName,
             _ => "",

@@ -24,7 +24,7 @@ public enum PrincipalKind : byte
 /// user name. IDs are never reused, so a credential that was revoked or replaced before the command's log position is
 /// rejected, even if a user with the same name exists again.
 /// </remarks>
-public readonly record struct Principal(PrincipalKind Kind, ulong Id = 0)
+public readonly record struct Principal(PrincipalKind Kind, ulong CredentialId = 0)
 {
     public static Principal System => new(PrincipalKind.System);
 
@@ -37,11 +37,11 @@ public readonly record struct Principal(PrincipalKind Kind, ulong Id = 0)
         new(kind, kind >= PrincipalKind.Token ? reader.ReadVarUInt64() : 0);
 
     /// <summary>Writes the ID, if this kind has one. The kind is part of the command's flags.</summary>
-    internal void WriteId(ByteWriter writer)
+    internal void WriteCredentialId(ByteWriter writer)
     {
         if (IsUser)
         {
-            writer.WriteVarUInt64(Id);
+            writer.WriteVarUInt64(CredentialId);
         }
     }
 }

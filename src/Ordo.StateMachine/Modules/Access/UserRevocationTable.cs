@@ -10,18 +10,18 @@ namespace Ordo.StateMachine;
 /// A certificate identifies its user by name alone. Without this table, creating a revoked name again would make the
 /// certificates of the earlier user valid again.
 /// </remarks>
-internal sealed class UserRevocationTable(ContentHash contentHash)
+internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
 {
     internal const int MaxUserNames = 10_000;
 
     /// <summary>The entry for all names whose revocations were evicted or lost. No user has this name.</summary>
-    private const string AllNamesKey = "";
+    private const string AllUserNamesKey = "";
 
     private readonly SortedDictionary<string, long> _revokedAtMsByName = new(StringComparer.Ordinal);
 
     /// <summary>Returns the latest time at which a name may have been revoked, or 0 if it never was.</summary>
     public long GetLastRevokedAtMs(string name) =>
-        Math.Max(_revokedAtMsByName.GetValueOrDefault(name), _revokedAtMsByName.GetValueOrDefault(AllNamesKey));
+        Math.Max(_revokedAtMsByName.GetValueOrDefault(name), _revokedAtMsByName.GetValueOrDefault(AllUserNamesKey));
 
     /// <summary>Records a revocation. If the table is full, the oldest entry applies to every name instead.</summary>
     public void Add(string name, long timeMs)
@@ -29,14 +29,14 @@ internal sealed class UserRevocationTable(ContentHash contentHash)
         RecordLatestRevocation(name, timeMs);
         while (_revokedAtMsByName.Count > MaxUserNames)
         {
-            var oldest = _revokedAtMsByName.Where(entry => entry.Key != AllNamesKey).MinBy(entry => entry.Value);
+            var oldest = _revokedAtMsByName.Where(entry => entry.Key != AllUserNamesKey).MinBy(entry => entry.Value);
             Remove(oldest.Key);
-            RecordLatestRevocation(AllNamesKey, oldest.Value);
+            RecordLatestRevocation(AllUserNamesKey, oldest.Value);
         }
     }
 
     /// <summary>Records that any name may have been revoked up to this time.</summary>
-    public void AddForAllNames(long timeMs) => Add(AllNamesKey, timeMs);
+    public void AddForAllNames(long timeMs) => Add(AllUserNamesKey, timeMs);
 
     public ISnapshotSection CaptureSnapshot() =>
         new RevocationsSnapshotSection([
@@ -77,7 +77,7 @@ internal sealed class UserRevocationTable(ContentHash contentHash)
     {
         public void WriteTo(ByteWriter writer)
         {
-            writer.WriteByte((byte)RecordKind.Revocation);
+            writer.WriteByte((byte)RecordKind.UserRevocation);
             writer.WriteString(UserName);
             writer.WriteVarUInt64((ulong)RevokedAtMs);
         }
@@ -85,7 +85,7 @@ internal sealed class UserRevocationTable(ContentHash contentHash)
 
     private sealed class RevocationsSnapshotSection(RevocationRow[] rows) : ISnapshotSection
     {
-        public RecordKind Kind => RecordKind.Revocation;
+        public RecordKind FirstRecordKind => RecordKind.UserRevocation;
 
         public void WriteTo(StateSnapshotWriter writer) => Array.ForEach(rows, row => writer.WriteRecord(row));
     }

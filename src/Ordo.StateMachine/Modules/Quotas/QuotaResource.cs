@@ -25,13 +25,14 @@ public enum QuotaResource
 }
 
 /// <summary>An amount of a <see cref="QuotaResource"/>.</summary>
-/// <param name="Count">The number of records.</param>
-/// <param name="Bytes">The estimated memory that the records use.</param>
-public readonly record struct QuotaUsage(long Count, long Bytes)
+/// <param name="RecordCount">The number of records.</param>
+/// <param name="MemoryBytes">The estimated memory that the records use.</param>
+public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
 {
-    internal QuotaUsage Plus(QuotaUsage other) => new(Count + other.Count, Bytes + other.Bytes);
+    internal QuotaUsage Plus(QuotaUsage other) => new(RecordCount + other.RecordCount, MemoryBytes + other.MemoryBytes);
 
-    internal QuotaUsage Minus(QuotaUsage other) => new(Count - other.Count, Bytes - other.Bytes);
+    internal QuotaUsage Minus(QuotaUsage other) =>
+        new(RecordCount - other.RecordCount, MemoryBytes - other.MemoryBytes);
 }
 
 /// <summary>Estimates how much memory each kind of record uses on a 64-bit runtime.</summary>
@@ -54,7 +55,7 @@ internal static class MemoryFootprint
 
     public static QuotaUsage ForIdempotencyKey(int keyLength) => new(1, 56 + IdempotencyKeyMetadataBytes + keyLength);
 
-    public static QuotaUsage ForResponse(int recordLength) => new(1, 40 + recordLength);
+    public static QuotaUsage ForStoredResponse(int recordLength) => new(1, 40 + recordLength);
 
     public static QuotaUsage ForTopic(int nameLength) => new(1, 2400 + (4 * nameLength));
 
@@ -67,7 +68,7 @@ internal static class MemoryFootprint
     public static QuotaUsage ForNumberFormat(int nameLength, int formatLength) =>
         new(0, 512 + (2 * nameLength) + (8 * formatLength));
 
-    public static QuotaUsage ForPeriod(int nameLength) => new(0, 640 + (2 * nameLength));
+    public static QuotaUsage ForRegisterPeriod(int nameLength) => new(0, 640 + (2 * nameLength));
 
     public static QuotaUsage ForIssuedNumbers(long count, int keyLength) => new(count, count * (32 + keyLength));
 

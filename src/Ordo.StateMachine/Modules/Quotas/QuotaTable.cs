@@ -11,15 +11,15 @@ namespace Ordo.StateMachine;
 /// owner's share of that quota. Only the <see cref="Quotas"/> are in the snapshot. The usage is rebuilt from the
 /// records when a snapshot is loaded.
 /// </remarks>
-public sealed class QuotaTable : IStateFeature
+public sealed class QuotaTable : IStateMachineModule
 {
-    private readonly ContentHash _contentHash;
+    private readonly IncrementalStateHash _contentHash;
     private readonly StateLimits _limits;
-    private readonly QuotaUsage[] _totalUsage = new QuotaUsage[Enum.GetValues<QuotaResource>().Length];
+    private readonly QuotaUsage[] _totalUsageByResource = new QuotaUsage[Enum.GetValues<QuotaResource>().Length];
     private readonly Dictionary<(ulong OwnerId, QuotaResource Resource), QuotaUsage> _usageByOwner = [];
     private Quotas _currentQuotas = Quotas.Default;
 
-    internal QuotaTable(ContentHash contentHash, StateLimits limits)
+    internal QuotaTable(IncrementalStateHash contentHash, StateLimits limits)
     {
         _contentHash = contentHash;
         _limits = limits;
@@ -37,7 +37,7 @@ public sealed class QuotaTable : IStateFeature
         get
         {
             double max = 0;
-            for (var resource = 0; resource < _totalUsage.Length; resource++)
+            for (var resource = 0; resource < _totalUsageByResource.Length; resource++)
             {
                 max = Math.Max(max, GetFractionUsed((QuotaResource)resource));
             }
@@ -47,7 +47,7 @@ public sealed class QuotaTable : IStateFeature
     }
 
     /// <summary>Returns what the whole cluster uses.</summary>
-    public QuotaUsage GetUsage(QuotaResource resource) => _totalUsage[(int)resource];
+    public QuotaUsage GetUsage(QuotaResource resource) => _totalUsageByResource[(int)resource];
 
     /// <summary>Returns what the records of one user use.</summary>
     public QuotaUsage GetUsage(QuotaResource resource, AccessUser user) =>
@@ -57,14 +57,14 @@ public sealed class QuotaTable : IStateFeature
     public QuotaUsage GetLimit(QuotaResource resource) =>
         resource switch
         {
-            QuotaResource.Sequences => GetShareOfTableQuota(_limits.MaxSequences, percent: 16),
-            QuotaResource.Keys => GetShareOfTableQuota(_limits.MaxIdempotencyKeys, percent: 36),
-            QuotaResource.Registers => GetShareOfTableQuota(_limits.MaxRegisterNumbers, percent: 24),
-            QuotaResource.Sessions => GetShareOfTableQuota(_limits.MaxSessions, percent: 3),
-            QuotaResource.Responses => GetShareOfTableQuota(_limits.MaxStoredResponses, percent: 14),
-            QuotaResource.Topics => GetShareOfTableQuota(_limits.MaxTopics, percent: 6),
-            QuotaResource.Consumers => GetShareOfTableQuota(_limits.MaxTopics, percent: 1),
-            QuotaResource.Messages => new QuotaUsage(0, _currentQuotas.MaxTopicBytes),
+            QuotaResource.Sequences => CreateLimitFromTableBytesShare(_limits.MaxSequences, percent: 16),
+            QuotaResource.Keys => CreateLimitFromTableBytesShare(_limits.MaxIdempotencyKeys, percent: 36),
+            QuotaResource.Registers => CreateLimitFromTableBytesShare(_limits.MaxRetainedRegisterNumbers, percent: 24),
+            QuotaResource.Sessions => CreateLimitFromTableBytesShare(_limits.MaxSessions, percent: 3),
+            QuotaResource.Responses => CreateLimitFromTableBytesShare(_limits.MaxStoredResponses, percent: 14),
+            QuotaResource.Topics => CreateLimitFromTableBytesShare(_limits.MaxTopics, percent: 6),
+            QuotaResource.Consumers => CreateLimitFromTableBytesShare(_limits.MaxTopics, percent: 1),
+            QuotaResource.Messages => new QuotaUsage(0, _currentQuotas.MaxTotalTopicBytes),
             _ => throw new UnreachableException(),
         };
 
@@ -73,7 +73,7 @@ public sealed class QuotaTable : IStateFeature
     {
         var limit = GetLimit(resource);
         var percent = user.EffectiveQuotaPercent;
-        return new QuotaUsage(limit.Count * percent / 100, limit.Bytes * percent / 100);
+        return new QuotaUsage(limit.RecordCount * percent / 100, limit.MemoryBytes * percent / 100);
     }
 
     /// <summary>Returns how much of the cluster's count or byte limit is used, whichever is more. Full is 1.</summary>
@@ -81,7 +81,10 @@ public sealed class QuotaTable : IStateFeature
     {
         var used = GetUsage(resource);
         var limit = GetLimit(resource);
-        return Math.Max((double)used.Count / Math.Max(limit.Count, 1), (double)used.Bytes / Math.Max(limit.Bytes, 1));
+        return Math.Max(
+            (double)used.RecordCount / Math.Max(limit.RecordCount, 1),
+            (double)used.MemoryBytes / Math.Max(limit.MemoryBytes, 1)
+        );
     }
 
     /// <summary>Returns the result that rejects a command, or null if the command may use this much more.</summary>
@@ -125,10 +128,10 @@ public sealed class QuotaTable : IStateFeature
 
     /// <summary>Accounts for a record that was added.</summary>
     /// <param name="owner">The <see cref="AccessUser.Id"/> of its owner, or 0 if it has none.</param>
-    internal void Charge(QuotaResource resource, ulong owner, QuotaUsage usage)
+    internal void AddUsage(QuotaResource resource, ulong owner, QuotaUsage usage)
     {
-        _totalUsage[(int)resource] = _totalUsage[(int)resource].Plus(usage);
-        TotalUsedBytes += usage.Bytes;
+        _totalUsageByResource[(int)resource] = _totalUsageByResource[(int)resource].Plus(usage);
+        TotalUsedBytes += usage.MemoryBytes;
         if (owner == 0)
         {
             return;
@@ -146,29 +149,32 @@ public sealed class QuotaTable : IStateFeature
     }
 
     /// <summary>Accounts for a record that was removed.</summary>
-    internal void Refund(QuotaResource resource, ulong owner, QuotaUsage usage) =>
-        Charge(resource, owner, default(QuotaUsage).Minus(usage));
+    internal void SubtractUsage(QuotaResource resource, ulong owner, QuotaUsage usage) =>
+        AddUsage(resource, owner, default(QuotaUsage).Minus(usage));
 
-    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var set = SetQuotasCommand.Read(ref fields);
-        _contentHash.Replace(ref _currentQuotas, set.OnlyIfLower ? Quotas.Min(_currentQuotas, set.Quotas) : set.Quotas);
+        _contentHash.ReplaceRecordAndUpdateHash(
+            ref _currentQuotas,
+            set.OnlyIfLower ? Quotas.Min(_currentQuotas, set.Quotas) : set.Quotas
+        );
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    void IStateFeature.RemoveExpired(long timeMs) { }
+    void IStateMachineModule.RemoveExpired(long timeMs) { }
 
-    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         return false;
     }
 
-    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections) =>
+    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections) =>
         sections.Add(new QuotasSnapshotSection(_currentQuotas));
 
-    bool? IStateFeature.TryLoadSnapshotRecord(
+    bool? IStateMachineModule.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -180,14 +186,17 @@ public sealed class QuotaTable : IStateFeature
             return null;
         }
 
-        _contentHash.Replace(ref _currentQuotas, Quotas.Read(ref fields));
+        _contentHash.ReplaceRecordAndUpdateHash(ref _currentQuotas, Quotas.Read(ref fields));
         return !fields.HasFailed;
     }
 
     /// <summary>A command that adds no record passes a full count, and one that frees bytes always passes.</summary>
     private static bool IsWithinLimit(QuotaUsage used, QuotaUsage additional, QuotaUsage limit, int extraPercent) =>
-        (additional.Count <= 0 || used.Count + additional.Count <= limit.Count)
-        && (additional.Bytes <= 0 || used.Bytes + additional.Bytes <= limit.Bytes + (limit.Bytes * extraPercent / 100));
+        (additional.RecordCount <= 0 || used.RecordCount + additional.RecordCount <= limit.RecordCount)
+        && (
+            additional.MemoryBytes <= 0
+            || used.MemoryBytes + additional.MemoryBytes <= limit.MemoryBytes + (limit.MemoryBytes * extraPercent / 100)
+        );
 
     private static CommandStatus GetQuotaExceededStatus(QuotaResource resource) =>
         resource switch
@@ -203,12 +212,12 @@ public sealed class QuotaTable : IStateFeature
             _ => throw new UnreachableException(),
         };
 
-    private QuotaUsage GetShareOfTableQuota(int count, int percent) =>
-        new(count, _currentQuotas.MaxTableBytes * percent / 100);
+    private QuotaUsage CreateLimitFromTableBytesShare(int count, int percent) =>
+        new(count, _currentQuotas.MaxNonTopicStateBytes * percent / 100);
 
     private sealed class QuotasSnapshotSection(Quotas quotas) : ISnapshotSection
     {
-        public RecordKind Kind => RecordKind.Quotas;
+        public RecordKind FirstRecordKind => RecordKind.Quotas;
 
         public void WriteTo(StateSnapshotWriter writer) => writer.WriteRecord(quotas);
     }

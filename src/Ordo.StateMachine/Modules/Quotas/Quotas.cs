@@ -4,9 +4,9 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>How much memory the replicated state may use. Every member holds the whole state in memory.</summary>
-/// <param name="MaxTopicBytes">The bytes that the messages and checkpoints of all topics may use together.</param>
-/// <param name="MaxTableBytes">The bytes that everything else may use: sequences, keys, registers and so on.</param>
-public readonly record struct Quotas(long MaxTopicBytes, long MaxTableBytes) : IStateRecord
+/// <param name="MaxTotalTopicBytes">The bytes that the messages and checkpoints of all topics may use together.</param>
+/// <param name="MaxNonTopicStateBytes">The bytes that everything else may use: sequences, keys, registers and so on.</param>
+public readonly record struct Quotas(long MaxTotalTopicBytes, long MaxNonTopicStateBytes) : IStateRecord
 {
     private const long MiB = 1024 * 1024;
 
@@ -21,22 +21,28 @@ public readonly record struct Quotas(long MaxTopicBytes, long MaxTableBytes) : I
 
     /// <summary>The quotas of a cluster whose members all have enough memory and default settings.</summary>
     /// <remarks>With these, the tables reach the counts in <see cref="StateLimits"/> with typical records.</remarks>
-    public static Quotas Default { get; } = new(MaxTopicBytes: 256 * MiB, MaxTableBytes: 640 * MiB);
+    public static Quotas Default { get; } = new(MaxTotalTopicBytes: 256 * MiB, MaxNonTopicStateBytes: 640 * MiB);
 
     /// <summary>Returns the largest quotas that a member can honor.</summary>
     /// <param name="memoryBytes">The size of the heap that the member may use.</param>
-    /// <param name="maxTopicBytes">The configured upper limit for <see cref="MaxTopicBytes"/>.</param>
+    /// <param name="maxTopicBytes">The configured upper limit for <see cref="MaxTotalTopicBytes"/>.</param>
     public static Quotas FromAvailableMemory(long memoryBytes, long maxTopicBytes)
     {
         var stateBytes = Math.Max((memoryBytes - BaselineMemoryBytes) / MemoryToStateSizeRatio, 8 * MiB);
 
         // Topics get two fifths, because checkpoints may exceed their quota by a quarter, which makes it one half.
-        return new Quotas(Math.Min(maxTopicBytes, stateBytes / 5 * 2), Math.Min(Default.MaxTableBytes, stateBytes / 2));
+        return new Quotas(
+            Math.Min(maxTopicBytes, stateBytes / 5 * 2),
+            Math.Min(Default.MaxNonTopicStateBytes, stateBytes / 2)
+        );
     }
 
     /// <summary>Returns the smaller value of each quota.</summary>
     public static Quotas Min(Quotas first, Quotas second) =>
-        new(Math.Min(first.MaxTopicBytes, second.MaxTopicBytes), Math.Min(first.MaxTableBytes, second.MaxTableBytes));
+        new(
+            Math.Min(first.MaxTotalTopicBytes, second.MaxTotalTopicBytes),
+            Math.Min(first.MaxNonTopicStateBytes, second.MaxNonTopicStateBytes)
+        );
 
     /// <summary>Reads what <see cref="WriteFields"/> wrote. The reader fails if a quota is out of range.</summary>
     public static Quotas Read(scoped ref ByteReader reader)
@@ -52,12 +58,13 @@ public readonly record struct Quotas(long MaxTopicBytes, long MaxTableBytes) : I
 
     public void WriteFields(ByteWriter writer)
     {
-        writer.WriteVarUInt64((ulong)MaxTopicBytes);
-        writer.WriteVarUInt64((ulong)MaxTableBytes);
+        writer.WriteVarUInt64((ulong)MaxTotalTopicBytes);
+        writer.WriteVarUInt64((ulong)MaxNonTopicStateBytes);
     }
 
     /// <summary>The upper bound of 1 TiB keeps all percentages of a quota far from overflow.</summary>
-    internal bool IsValid => MaxTopicBytes is >= 0 and <= MiB * MiB && MaxTableBytes is >= 0 and <= MiB * MiB;
+    internal bool IsValid =>
+        MaxTotalTopicBytes is >= 0 and <= MiB * MiB && MaxNonTopicStateBytes is >= 0 and <= MiB * MiB;
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {

@@ -15,7 +15,7 @@ public static class CsvFormulaEscaper
     private const char EscapePrefix = '\'';
 
     /// <summary>The characters that start a formula, and the prefix itself, so that escaping can be undone.</summary>
-    private const string EscapedChars = "=+-@'";
+    private const string CharsRequiringEscape = "=+-@'";
 
     /// <summary>Inserts the prefix wherever a cell could start with a formula.</summary>
     public static string Escape(string text)
@@ -60,7 +60,7 @@ public static class CsvFormulaEscaper
         {
             if (character != '"' && !char.IsWhiteSpace(character))
             {
-                return EscapedChars.Contains(character, StringComparison.Ordinal);
+                return CharsRequiringEscape.Contains(character, StringComparison.Ordinal);
             }
         }
 

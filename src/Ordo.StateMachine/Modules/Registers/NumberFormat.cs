@@ -13,10 +13,10 @@ public sealed class NumberFormat
     public const int MaxPatternLength = 100;
 
     private const int MaxPaddedIdDigits = 18; // The longest id has 19.
-    private const string AllowedFieldsText =
+    private const string AllowedPlaceholdersHint =
         "allowed: {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} and {end:yy}";
 
-    private static readonly Dictionary<string, FormatField> FieldsByName = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, FormatField> DateFieldsByPlaceholder = new(StringComparer.Ordinal)
     {
         ["yyyy"] = FormatField.Year,
         ["yy"] = FormatField.ShortYear,
@@ -59,9 +59,9 @@ public sealed class NumberFormat
             : throw new ArgumentException($"'{format}' is no format.", nameof(format));
 
     /// <summary>How numbers are printed that documents of one date get.</summary>
-    public NumberTemplate GetTemplate(DateOnly date)
+    public NumberTemplate CreateTemplateForDate(DateOnly date)
     {
-        var periodStart = _periodRule.GetPeriodStart(date);
+        var periodStart = _periodRule.GetPeriodStartDate(date);
         return new NumberTemplate(
             date,
             RenderSegments(_prefixSegments, date, periodStart),
@@ -75,7 +75,7 @@ public sealed class NumberFormat
     public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
         (date, id) = (default, 0);
-        var (prefixLength, suffixLength) = (GetSegmentsLength(_prefixSegments), GetSegmentsLength(_suffixSegments));
+        var (prefixLength, suffixLength) = (GetRenderedLength(_prefixSegments), GetRenderedLength(_suffixSegments));
         var digits = text.Length - prefixLength - suffixLength;
         if (
             digits < 1
@@ -92,23 +92,23 @@ public sealed class NumberFormat
         }
 
         var values = new int[(int)FormatField.Id];
-        return TryParseSegments(text.AsSpan(0, prefixLength), _prefixSegments, values)
-            && TryParseSegments(text.AsSpan(text.Length - suffixLength), _suffixSegments, values)
+        return TryParseDateFieldValues(text.AsSpan(0, prefixLength), _prefixSegments, values)
+            && TryParseDateFieldValues(text.AsSpan(text.Length - suffixLength), _suffixSegments, values)
             && TryBuildDateFromFields(values, out date);
     }
 
     /// <summary>
     /// Whether a number of this format in one period could look like one of the other format in another period.
     /// </summary>
-    public bool CanCollideWith(NumberFormat other)
+    public bool CanProduceSameTextAs(NumberFormat other)
     {
         for (var digits = _minIdDigits; digits <= MaxPaddedIdDigits + 1; digits++)
         {
             var cells = GetCharacterLayout(digits);
             var otherDigits =
                 cells.Count
-                - other.GetSegmentsLength(other._prefixSegments)
-                - other.GetSegmentsLength(other._suffixSegments);
+                - other.GetRenderedLength(other._prefixSegments)
+                - other.GetRenderedLength(other._suffixSegments);
             if (
                 otherDigits >= other._minIdDigits
                 && otherDigits <= MaxPaddedIdDigits + 1
@@ -140,7 +140,7 @@ public sealed class NumberFormat
         }
 
         var format = new NumberFormat(text, rule);
-        var error = format.ParseSegments(text) ?? format.ValidatePeriodFields();
+        var error = format.ParsePatternIntoSegments(text) ?? format.ValidateDateFieldsForPeriodRule();
         return error is null ? (format, null) : (null, error);
     }
 
@@ -157,7 +157,7 @@ public sealed class NumberFormat
         return true;
     }
 
-    private string? ParseSegments(string text)
+    private string? ParsePatternIntoSegments(string text)
     {
         var segments = _prefixSegments;
         for (var index = 0; index < text.Length; )
@@ -196,7 +196,7 @@ public sealed class NumberFormat
 
                 (_minIdDigits, segments) = (Math.Max(1, name.Length - 3), _suffixSegments);
             }
-            else if (FieldsByName.TryGetValue(name, out var field))
+            else if (DateFieldsByPlaceholder.TryGetValue(name, out var field))
             {
                 segments.Add(
                     new FormatSegment(field, new string('0', name.EndsWith("yyyy", StringComparison.Ordinal) ? 4 : 2))
@@ -204,7 +204,7 @@ public sealed class NumberFormat
             }
             else
             {
-                return $"A format has no field {{{name}}}; {AllowedFieldsText}.";
+                return $"A format has no field {{{name}}}; {AllowedPlaceholdersHint}.";
             }
 
             index = end + 1;
@@ -214,7 +214,7 @@ public sealed class NumberFormat
     }
 
     /// <summary>Numbers that start again need what tells their periods apart.</summary>
-    private string? ValidatePeriodFields()
+    private string? ValidateDateFieldsForPeriodRule()
     {
         if (_periodRule.YearStartMonthDay != 101 && (HasField(FormatField.Month) || HasField(FormatField.Day)))
         {
@@ -241,20 +241,21 @@ public sealed class NumberFormat
     private bool HasField(FormatField field) =>
         _prefixSegments.Concat(_suffixSegments).Any(segment => segment.Field == field);
 
-    private int GetSegmentsLength(List<FormatSegment> segments) => segments.Sum(static segment => segment.Text.Length);
+    private int GetRenderedLength(List<FormatSegment> segments) =>
+        segments.Sum(static segment => segment.LiteralOrZeroPlaceholder.Length);
 
     private string RenderSegments(List<FormatSegment> segments, DateOnly date, DateOnly periodStart) =>
         string.Concat(
             segments.Select(segment =>
                 segment.Field == FormatField.Literal
-                    ? segment.Text
-                    : GetFieldValue(segment.Field, date, periodStart)
-                        .ToString($"D{segment.Text.Length}", CultureInfo.InvariantCulture)
+                    ? segment.LiteralOrZeroPlaceholder
+                    : GetDateFieldValue(segment.Field, date, periodStart)
+                        .ToString($"D{segment.LiteralOrZeroPlaceholder.Length}", CultureInfo.InvariantCulture)
             )
         );
 
     /// <summary>The year is that of the period, which may have begun in the year before the date's.</summary>
-    private int GetFieldValue(FormatField field, DateOnly date, DateOnly periodStart)
+    private int GetDateFieldValue(FormatField field, DateOnly date, DateOnly periodStart)
     {
         var (year, endYear) =
             _periodRule.Kind == PeriodKind.Year
@@ -271,15 +272,15 @@ public sealed class NumberFormat
         };
     }
 
-    private static bool TryParseSegments(ReadOnlySpan<char> text, List<FormatSegment> segments, int[] values)
+    private static bool TryParseDateFieldValues(ReadOnlySpan<char> text, List<FormatSegment> segments, int[] values)
     {
         foreach (var segment in segments)
         {
-            var slice = text[..segment.Text.Length];
-            text = text[segment.Text.Length..];
+            var slice = text[..segment.LiteralOrZeroPlaceholder.Length];
+            text = text[segment.LiteralOrZeroPlaceholder.Length..];
             if (
                 segment.Field == FormatField.Literal
-                    ? !slice.SequenceEqual(segment.Text)
+                    ? !slice.SequenceEqual(segment.LiteralOrZeroPlaceholder)
                     : !int.TryParse(
                         slice,
                         NumberStyles.None,
@@ -305,7 +306,7 @@ public sealed class NumberFormat
             : HasField(FormatField.EndYear) ? values[(int)FormatField.EndYear] - endYearOffset
             : HasField(FormatField.ShortEndYear)
                 ? century + ((values[(int)FormatField.ShortEndYear] + 100 - endYearOffset) % 100)
-            : PeriodRule.MinDate.Year;
+            : PeriodRule.MinDocumentDate.Year;
         var (month, day) =
             endYearOffset > 0
                 ? (_periodRule.YearStartMonthDay / 100, _periodRule.YearStartMonthDay % 100)
@@ -314,8 +315,8 @@ public sealed class NumberFormat
                     HasField(FormatField.Day) ? values[(int)FormatField.Day] : 1
                 );
         return PeriodRule.TryParseDate($"{year:D4}-{month:D2}-{day:D2}", out date)
-            && date.Year >= PeriodRule.MinDate.Year - 1
-            && date <= PeriodRule.MaxDate;
+            && date.Year >= PeriodRule.MinDocumentDate.Year - 1
+            && date <= PeriodRule.MaxDocumentDate;
     }
 
     /// <summary>
@@ -331,7 +332,7 @@ public sealed class NumberFormat
         )
         {
             cells.AddRange(
-                segment.Text.Select(
+                segment.LiteralOrZeroPlaceholder.Select(
                     (letter, index) => (segment.Field, segment.Field == FormatField.Literal ? letter : index)
                 )
             );
@@ -381,5 +382,5 @@ public sealed class NumberFormat
         );
     }
 
-    private readonly record struct FormatSegment(FormatField Field, string Text);
+    private readonly record struct FormatSegment(FormatField Field, string LiteralOrZeroPlaceholder);
 }

@@ -8,7 +8,7 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// How the numbers of one date are printed: what stands before and behind the id, and how many digits it has at least.
 /// </summary>
-public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int MinDigits, string Suffix)
+public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int MinIdDigits, string Suffix)
 {
     private const string ZeroPadding = "000000000000000000";
 
@@ -19,7 +19,12 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
     {
         Span<char> number = stackalloc char[ZeroPadding.Length + 1];
         id.TryFormat(number, out var length, provider: CultureInfo.InvariantCulture);
-        return string.Concat(Prefix, ZeroPadding.AsSpan(0, Math.Max(0, MinDigits - length)), number[..length], Suffix);
+        return string.Concat(
+            Prefix,
+            ZeroPadding.AsSpan(0, Math.Max(0, MinIdDigits - length)),
+            number[..length],
+            Suffix
+        );
     }
 
     /// <summary>Several numbers, with a line each: no format has an end of line.</summary>
@@ -38,13 +43,13 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteString(Prefix);
-        writer.WriteByte((byte)MinDigits);
+        writer.WriteByte((byte)MinIdDigits);
         writer.WriteString(Suffix);
     }
 
     internal static NumberTemplate Read(ref ByteReader reader) =>
         new(
-            DateOnly.FromDayNumber(reader.ReadBoundedInt32(DateOnly.MaxValue.DayNumber)),
+            DateOnly.FromDayNumber(reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber)),
             reader.ReadString(),
             reader.ReadByte(),
             reader.ReadString()

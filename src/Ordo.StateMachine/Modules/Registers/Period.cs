@@ -11,7 +11,7 @@ internal sealed class Period(PeriodRow row)
 
     private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
-    /// <summary>The row; <see cref="ContentHash.Replace"/> changes it in place.</summary>
+    /// <summary>The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it in place.</summary>
     public PeriodRow Row = row;
 
     /// <summary>All numbers that were given and are not archived.</summary>
@@ -23,7 +23,7 @@ internal sealed class Period(PeriodRow row)
     /// <summary>What the hashes of its numbers begin with, so that a number counts for this period only.</summary>
     public ulong HashSeed { get; } =
         Hash64.Compute(
-            BitConverter.GetBytes(row.PeriodStart.DayNumber),
+            BitConverter.GetBytes(row.PeriodStartDate.DayNumber),
             IdempotencyKeyTable.ComputeHashSeed(row.RegisterName)
         );
 
@@ -43,15 +43,15 @@ internal sealed class Period(PeriodRow row)
             return cached.Template;
         }
 
-        var template = format.GetTemplate(date);
+        var template = format.CreateTemplateForDate(date);
         _cachedTemplate = (format, template);
         return template;
     }
 
     /// <summary>Finds a number that was given and is not archived.</summary>
-    public bool TryFindNumber(long id, out IssuedNumberRow number)
+    public bool TryFindRetainedNumber(long id, out IssuedNumberRow number)
     {
-        var isRetained = id >= Row.FirstRetainedId && id <= Row.LastId;
+        var isRetained = id >= Row.FirstRetainedId && id <= Row.LastIssuedId;
         number = isRetained
             ? IssuedNumberRow.Read(IssuedNumbers[IssuedNumbers.FirstOffset + (id - Row.FirstRetainedId)].Span)
             : default;
@@ -65,9 +65,9 @@ internal sealed class Period(PeriodRow row)
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = VoidedNumbers[middle].Id < id ? (middle + 1, high) : (low, middle);
+            (low, high) = VoidedNumbers[middle].NumberId < id ? (middle + 1, high) : (low, middle);
         }
 
-        return low < VoidedNumbers.Count && VoidedNumbers[low].Id == id ? low : ~low;
+        return low < VoidedNumbers.Count && VoidedNumbers[low].NumberId == id ? low : ~low;
     }
 }

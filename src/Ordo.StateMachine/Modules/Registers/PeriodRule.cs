@@ -24,16 +24,16 @@ public enum PeriodKind
 public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay = 101)
 {
     /// <summary>Dates are from here on, so that two digits name a year.</summary>
-    public static readonly DateOnly MinDate = new(2001, 1, 1);
+    public static readonly DateOnly MinDocumentDate = new(2001, 1, 1);
 
-    public static readonly DateOnly MaxDate = new(2099, 12, 31);
+    public static readonly DateOnly MaxDocumentDate = new(2099, 12, 31);
 
     /// <summary>The name of the only period of a register whose numbers never start again.</summary>
-    public const string SinglePeriodName = "all";
+    public const string NeverResettingPeriodName = "all";
 
     private const string IsoDateFormat = "yyyy-MM-dd";
 
-    private const int JanuaryFirst = 101;
+    private const int JanuaryFirstMonthDay = 101;
 
     /// <summary>When numbers start again, in a word: year, month or day; null for never.</summary>
     public string? KindText => Kind == PeriodKind.None ? null : Kind.ToString().ToLowerInvariant();
@@ -60,7 +60,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             && int.TryParse(yearStart.Remove(2, 1), NumberStyles.None, CultureInfo.InvariantCulture, out var day)
                 ? day
                 : 0;
-        return new PeriodRule(periodKind, yearStart is null ? JanuaryFirst : monthDay);
+        return new PeriodRule(periodKind, yearStart is null ? JanuaryFirstMonthDay : monthDay);
     }
 
     /// <summary>What is wrong, in one line; null when nothing is.</summary>
@@ -72,22 +72,22 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
                 ? "A year cannot begin on the 29th of February, which most years do not have. Take 03-01 or 02-28."
             : !TryParseDate($"2001-{month:D2}-{day:D2}", out _)
                 ? "The begin of a year must be a month and a day, such as 07-01."
-            : YearStartMonthDay != JanuaryFirst && Kind != PeriodKind.Year
+            : YearStartMonthDay != JanuaryFirstMonthDay && Kind != PeriodKind.Year
                 ? "Only numbers that start again each year can have a begin of the year."
             : null;
     }
 
     public static string? ValidateDate(DateOnly date) =>
-        date >= MinDate && date <= MaxDate
+        date >= MinDocumentDate && date <= MaxDocumentDate
             ? null
-            : $"A date must be {MinDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)} to {MaxDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)}.";
+            : $"A date must be {MinDocumentDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)} to {MaxDocumentDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)}.";
 
     /// <summary>Reads a date such as 2026-12-31; false for any other text, and for days that do not exist.</summary>
     public static bool TryParseDate(string? text, out DateOnly date) =>
         DateOnly.TryParseExact(text, IsoDateFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
 
     /// <summary>The first day of the period that a date is in.</summary>
-    public DateOnly GetPeriodStart(DateOnly date) =>
+    public DateOnly GetPeriodStartDate(DateOnly date) =>
         Kind switch
         {
             PeriodKind.Day => date,
@@ -99,7 +99,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
         };
 
     /// <summary>The first day of the period behind one; there is one.</summary>
-    public DateOnly GetNextPeriodStart(DateOnly periodStart) =>
+    public DateOnly GetNextPeriodStartDate(DateOnly periodStart) =>
         Kind switch
         {
             PeriodKind.Day => periodStart.AddDays(1),
@@ -114,7 +114,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             PeriodKind.Day => periodStart.ToString(IsoDateFormat, CultureInfo.InvariantCulture),
             PeriodKind.Month => periodStart.ToString("yyyy-MM", CultureInfo.InvariantCulture),
             PeriodKind.Year => periodStart.ToString("yyyy", CultureInfo.InvariantCulture),
-            _ => SinglePeriodName,
+            _ => NeverResettingPeriodName,
         };
 
     /// <summary>Finds a period by its name; false when the register cannot have it.</summary>
@@ -123,7 +123,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
         periodStart = default;
         if (Kind == PeriodKind.None)
         {
-            return name == SinglePeriodName;
+            return name == NeverResettingPeriodName;
         }
 
         var day = Kind switch
@@ -132,12 +132,12 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             PeriodKind.Month => name + "-01",
             _ => name,
         };
-        if (!TryParseDate(day, out var date) || date.Year < MinDate.Year - 1 || date > MaxDate)
+        if (!TryParseDate(day, out var date) || date.Year < MinDocumentDate.Year - 1 || date > MaxDocumentDate)
         {
             return false; // The first date may be in a period that began the year before.
         }
 
-        periodStart = GetPeriodStart(date);
+        periodStart = GetPeriodStartDate(date);
         return true;
     }
 

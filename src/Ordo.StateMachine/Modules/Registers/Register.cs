@@ -10,7 +10,13 @@ namespace Ordo.StateMachine;
 /// The register of one sequence: its periods, how their numbers are printed, and which document got which.
 /// </summary>
 /// <param name="owner">The owner of the sequence. The register itself counts against that user.</param>
-internal sealed class Register(ContentHash contentHash, QuotaTable quotas, RegisterRow row, long start, ulong owner)
+internal sealed class Register(
+    IncrementalStateHash contentHash,
+    QuotaTable quotas,
+    RegisterRow row,
+    long start,
+    ulong owner
+)
 {
     private readonly ByteWriter _scratch = new();
     private readonly SortedList<DateOnly, Period> _periods = [];
@@ -23,8 +29,8 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     public IList<Period> Periods => _periods.Values;
 
     /// <summary>The newest period in which a number was given, or the newest one; null without any.</summary>
-    public Period? LatestPeriod =>
-        _periods.Values.LastOrDefault(static period => period.Row.LastId >= period.Row.StartId)
+    public Period? LatestUsedOrNewestPeriod =>
+        _periods.Values.LastOrDefault(static period => period.Row.LastIssuedId >= period.Row.StartId)
         ?? _periods.Values.LastOrDefault();
 
     /// <summary>The formats, each from its period on.</summary>
@@ -46,7 +52,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     public NumberFormat GetFormat(DateOnly periodStart)
     {
         var index = _formatRows.Count - 1;
-        while (index > 0 && _formatRows[index].EffectiveFromPeriod > periodStart)
+        while (index > 0 && _formatRows[index].EffectiveFromDate > periodStart)
         {
             index--;
         }
@@ -56,14 +62,14 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
 
     public NumberTemplate GetNumberTemplate(DateOnly date)
     {
-        var periodStart = Row.PeriodRule.GetPeriodStart(date);
+        var periodStart = Row.PeriodRule.GetPeriodStartDate(date);
         return FindPeriod(periodStart) is { } period
             ? period.GetNumberTemplate(date, GetFormat(periodStart))
-            : GetFormat(periodStart).GetTemplate(date);
+            : GetFormat(periodStart).CreateTemplateForDate(date);
     }
 
     /// <summary>Begins a period, which counts from the start of the sequence unless another one is said.</summary>
-    public Period OpenPeriod(DateOnly periodStart, CommandContext context, long? startId = null) =>
+    public Period CreatePeriod(DateOnly periodStart, CommandContext context, long? startId = null) =>
         AddPeriod(
             new PeriodRow(
                 Row.RegisterName,
@@ -82,35 +88,43 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     public Period AddPeriod(PeriodRow period)
     {
         var added = new Period(period);
-        _periods.Add(period.PeriodStart, added);
+        _periods.Add(period.PeriodStartDate, added);
         contentHash.Add(period);
-        quotas.Charge(QuotaResource.Registers, period.OwnerUserId, MemoryFootprint.ForPeriod(Row.RegisterName.Length));
+        quotas.AddUsage(
+            QuotaResource.Registers,
+            period.OwnerUserId,
+            MemoryFootprint.ForRegisterPeriod(Row.RegisterName.Length)
+        );
         return added;
     }
 
     /// <summary>The id given last in a period; one below its start when none was.</summary>
-    public long GetLastId(Period? period) => period?.Row.LastId ?? start - 1;
+    public long GetLastIssuedId(Period? period) => period?.Row.LastIssuedId ?? start - 1;
 
     /// <summary>
     /// The first period behind all that have a number which is not void: a changed format counts from there.
     /// </summary>
     public DateOnly NextUnusedPeriodStart =>
         _periods.Values.LastOrDefault(static period =>
-            period.Row.LastId >= period.Row.StartId + period.VoidedNumbers.Count
+            period.Row.LastIssuedId >= period.Row.StartId + period.VoidedNumbers.Count
         )
             is { } last
-            ? Row.PeriodRule.GetNextPeriodStart(last.Row.PeriodStart)
+            ? Row.PeriodRule.GetNextPeriodStartDate(last.Row.PeriodStartDate)
             : default;
 
     /// <summary>
     /// Has numbers printed in another way from a period on; formats that would have come later are forgotten.
     /// </summary>
-    public void SetFormat(NumberFormatRow next)
+    public void SetFormatFromPeriod(NumberFormatRow next)
     {
-        while (_formatRows.Count > 0 && _formatRows[^1].EffectiveFromPeriod >= next.EffectiveFromPeriod)
+        while (_formatRows.Count > 0 && _formatRows[^1].EffectiveFromDate >= next.EffectiveFromDate)
         {
             contentHash.Remove(_formatRows[^1]);
-            quotas.Refund(QuotaResource.Registers, _formatRows[^1].OwnerUserId, GetMemoryFootprint(_formatRows[^1]));
+            quotas.SubtractUsage(
+                QuotaResource.Registers,
+                _formatRows[^1].OwnerUserId,
+                GetMemoryFootprint(_formatRows[^1])
+            );
             _formatRows.RemoveAt(_formatRows.Count - 1);
             _parsedFormats.RemoveAt(_parsedFormats.Count - 1);
         }
@@ -118,7 +132,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         _formatRows.Add(next);
         _parsedFormats.Add(NumberFormat.Parse(next.FormatPattern, Row.PeriodRule));
         contentHash.Add(next);
-        quotas.Charge(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
+        quotas.AddUsage(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
     }
 
     /// <summary>Whether numbers of another format could look like some that were given.</summary>
@@ -127,7 +141,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         var (next, unusedFrom) = (NumberFormat.Parse(format, Row.PeriodRule), NextUnusedPeriodStart);
         return _formatRows
             .Zip(_parsedFormats)
-            .Any(pair => pair.First.EffectiveFromPeriod < unusedFrom && next.CanCollideWith(pair.Second));
+            .Any(pair => pair.First.EffectiveFromDate < unusedFrom && next.CanProduceSameTextAs(pair.Second));
     }
 
     /// <summary>Gives the next numbers of a period, which has as many, to documents of one date.</summary>
@@ -140,38 +154,45 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         ReadOnlySpan<byte> key
     )
     {
-        IssuedNumberRow.Write(_scratch, context.Position, date, timeMs, context.OwnerUserId, key);
+        IssuedNumberRow.Write(_scratch, context.LogPosition, date, timeMs, context.OwnerUserId, key);
         for (var remaining = count; remaining > 0; remaining--)
         {
-            AddNumber(period, _scratch.WrittenSpan);
+            AddIssuedNumberRecord(period, _scratch.WrittenSpan);
         }
 
-        contentHash.Replace(
+        contentHash.ReplaceRecordAndUpdateHash(
             ref period.Row,
             period.Row with
             {
-                LastId = period.Row.LastId + count,
+                LastIssuedId = period.Row.LastIssuedId + count,
                 LastDocumentDate = date > period.Row.LastDocumentDate ? date : period.Row.LastDocumentDate,
             }
         );
     }
 
     /// <summary>A period without numbers goes on above one, as if all up to there were archived.</summary>
-    public void SkipToId(Period period, long id)
+    public void SkipPastId(Period period, long id)
     {
-        if (id > period.Row.LastId)
+        if (id > period.Row.LastIssuedId)
         {
-            contentHash.Replace(ref period.Row, period.Row with { LastId = id, FirstRetainedId = id + 1 });
+            contentHash.ReplaceRecordAndUpdateHash(
+                ref period.Row,
+                period.Row with
+                {
+                    LastIssuedId = id,
+                    FirstRetainedId = id + 1,
+                }
+            );
         }
     }
 
     /// <summary>Adds a number behind all others of its period.</summary>
-    public void AddNumber(Period period, ReadOnlySpan<byte> record)
+    public void AddIssuedNumberRecord(Period period, ReadOnlySpan<byte> record)
     {
-        contentHash.Add(ContentHash.Compute(record, period.HashSeed));
+        contentHash.Add(IncrementalStateHash.ComputeRecordHash(record, period.HashSeed));
         period.IssuedNumbers.Add(record);
         var number = IssuedNumberRow.Read(record);
-        quotas.Charge(
+        quotas.AddUsage(
             QuotaResource.Registers,
             number.OwnerUserId,
             MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
@@ -180,9 +201,9 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
 
     public void AddVoidedNumber(Period period, VoidedNumberRow voidRow)
     {
-        period.VoidedNumbers.Insert(~period.FindVoidedNumberIndex(voidRow.Id), voidRow);
+        period.VoidedNumbers.Insert(~period.FindVoidedNumberIndex(voidRow.NumberId), voidRow);
         contentHash.Add(voidRow);
-        quotas.Charge(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
+        quotas.AddUsage(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
     }
 
     /// <summary>
@@ -190,24 +211,30 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     /// </summary>
     public void RecomputeLastDocumentDate(Period period)
     {
-        var last = period.Row.LastId;
+        var last = period.Row.LastIssuedId;
         while (last >= period.Row.FirstRetainedId && period.FindVoidedNumberIndex(last) >= 0)
         {
             last--;
         }
 
-        if (period.TryFindNumber(last, out var number))
+        if (period.TryFindRetainedNumber(last, out var number))
         {
-            contentHash.Replace(ref period.Row, period.Row with { LastDocumentDate = number.DocumentDate });
+            contentHash.ReplaceRecordAndUpdateHash(
+                ref period.Row,
+                period.Row with
+                {
+                    LastDocumentDate = number.DocumentDate,
+                }
+            );
         }
         else if (last < period.Row.StartId)
         {
-            contentHash.Replace(ref period.Row, period.Row with { LastDocumentDate = default });
+            contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { LastDocumentDate = default });
         }
     }
 
     public void SetPeriodClosedAt(Period period, long closedAtMs) =>
-        contentHash.Replace(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
+        contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
 
     /// <summary>
     /// Removes the first numbers of a period, those given up to a position, and gives how many that were.
@@ -216,15 +243,15 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     {
         var firstRetainedId = period.Row.FirstRetainedId;
         while (
-            firstRetainedId <= period.Row.LastId
-            && IssuedNumberRow.Read(period.IssuedNumbers[period.IssuedNumbers.FirstOffset].Span).LogPosition
+            firstRetainedId <= period.Row.LastIssuedId
+            && IssuedNumberRow.Read(period.IssuedNumbers[period.IssuedNumbers.FirstOffset].Span).IssuedAtLogPosition
                 <= maxPosition
         )
         {
             var record = period.IssuedNumbers[period.IssuedNumbers.FirstOffset].Span;
             var number = IssuedNumberRow.Read(record);
-            contentHash.Remove(ContentHash.Compute(record, period.HashSeed));
-            quotas.Refund(
+            contentHash.Remove(IncrementalStateHash.ComputeRecordHash(record, period.HashSeed));
+            quotas.SubtractUsage(
                 QuotaResource.Registers,
                 number.OwnerUserId,
                 MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
@@ -239,39 +266,39 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
             return 0;
         }
 
-        var voids = period.VoidedNumbers.TakeWhile(voidRow => voidRow.Id < firstRetainedId).ToList();
+        var voids = period.VoidedNumbers.TakeWhile(voidRow => voidRow.NumberId < firstRetainedId).ToList();
         foreach (var voidRow in voids)
         {
             contentHash.Remove(voidRow);
-            quotas.Refund(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
+            quotas.SubtractUsage(QuotaResource.Registers, voidRow.OwnerUserId, GetMemoryFootprint(voidRow));
         }
 
         period.VoidedNumbers.RemoveRange(0, voids.Count);
-        contentHash.Replace(ref period.Row, period.Row with { FirstRetainedId = firstRetainedId });
+        contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { FirstRetainedId = firstRetainedId });
         return archivedCount;
     }
 
     /// <summary>Takes a register without numbers out of the content.</summary>
-    public void OnRemoved()
+    public void RemoveFromContentHashAndQuotas()
     {
         foreach (var period in _periods.Values)
         {
             contentHash.Remove(period.Row);
-            quotas.Refund(
+            quotas.SubtractUsage(
                 QuotaResource.Registers,
                 period.Row.OwnerUserId,
-                MemoryFootprint.ForPeriod(Row.RegisterName.Length)
+                MemoryFootprint.ForRegisterPeriod(Row.RegisterName.Length)
             );
         }
 
         foreach (var format in _formatRows)
         {
             contentHash.Remove(format);
-            quotas.Refund(QuotaResource.Registers, format.OwnerUserId, GetMemoryFootprint(format));
+            quotas.SubtractUsage(QuotaResource.Registers, format.OwnerUserId, GetMemoryFootprint(format));
         }
 
         contentHash.Remove(Row);
-        quotas.Refund(QuotaResource.Registers, owner, MemoryFootprint.ForRegister(Row.RegisterName.Length));
+        quotas.SubtractUsage(QuotaResource.Registers, owner, MemoryFootprint.ForRegister(Row.RegisterName.Length));
     }
 
     private static QuotaUsage GetMemoryFootprint(NumberFormatRow format) =>
@@ -287,7 +314,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         {
             if (
                 format.TryParseNumber(text, out date, out id)
-                && GetFormat(Row.PeriodRule.GetPeriodStart(date)) == format
+                && GetFormat(Row.PeriodRule.GetPeriodStartDate(date)) == format
             )
             {
                 return true;
@@ -301,14 +328,15 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
     /// <summary>
     /// Finds what somebody calls a number: as it is printed, or its id alone where only one period has given it.
     /// </summary>
-    public CommandStatus FindNumber(string number, out Period? period, out long id)
+    public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
     {
         period = null;
         if (
             TryParseNumber(number, out var date, out id)
-            && FindPeriod(Row.PeriodRule.GetPeriodStart(date)) is { } parsedPeriod
+            && FindPeriod(Row.PeriodRule.GetPeriodStartDate(date)) is { } parsedPeriod
             && (
-                !parsedPeriod.TryFindNumber(id, out var row) || GetNumberTemplate(row.DocumentDate).Format(id) == number
+                !parsedPeriod.TryFindRetainedNumber(id, out var row)
+                || GetNumberTemplate(row.DocumentDate).Format(id) == number
             )
         )
         {
@@ -317,7 +345,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
         else if (long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var parsedId))
         {
             var candidates = _periods
-                .Values.Where(candidate => parsedId >= candidate.Row.StartId && parsedId <= candidate.Row.LastId)
+                .Values.Where(candidate => parsedId >= candidate.Row.StartId && parsedId <= candidate.Row.LastIssuedId)
                 .Take(2)
                 .ToList();
             if (candidates.Count > 1)
@@ -328,7 +356,7 @@ internal sealed class Register(ContentHash contentHash, QuotaTable quotas, Regis
             (period, id) = (candidates.FirstOrDefault(), parsedId);
         }
 
-        return period is null || id < period.Row.StartId || id > period.Row.LastId ? CommandStatus.NumberNotFound
+        return period is null || id < period.Row.StartId || id > period.Row.LastIssuedId ? CommandStatus.NumberNotFound
             : id < period.Row.FirstRetainedId ? CommandStatus.NumberArchived
             : CommandStatus.Ok;
     }

@@ -47,7 +47,7 @@ public abstract record RegisterCommand(string RegisterName) : Command
 
 /// <summary>Creates a sequence with a register; the same again changes nothing.</summary>
 /// <param name="StartId">The first number of each period.</param>
-/// <param name="PeriodStartIds">Periods by name that begin with another number, as counters do that come from elsewhere in the
+/// <param name="StartIdsByPeriodName">Periods by name that begin with another number, as counters do that come from elsewhere in the
 /// middle of a year.</param>
 public sealed record CreateRegisterCommand(
     string RegisterName,
@@ -56,24 +56,24 @@ public sealed record CreateRegisterCommand(
     bool IsChronological = false,
     long StartId = 1,
     long? IdempotencyKeyRetentionMs = null,
-    IReadOnlyDictionary<string, long>? PeriodStartIds = null
+    IReadOnlyDictionary<string, long>? StartIdsByPeriodName = null
 ) : RegisterCommand(RegisterName)
 {
-    private const int MaxPeriodStartIds = 1000;
+    private const int MaxPeriodStartIdCount = 1000;
 
     internal override CommandKind Kind => CommandKind.CreateRegister;
 
     public override string? Validate() =>
-        SequenceName.Validate(RegisterName)
+        ResourceNameRules.Validate(RegisterName)
         ?? PeriodRule.Validate()
         ?? NumberFormat.Validate(FormatPattern, PeriodRule)
-        ?? SequenceRules.ValidateStart(StartId)
+        ?? SequenceRules.ValidateStartId(StartId)
         ?? (IdempotencyKeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null)
         ?? (
-            PeriodStartIds is null ? null
-            : PeriodStartIds.Count > MaxPeriodStartIds
-                ? $"At most {MaxPeriodStartIds} periods can have a start of their own."
-            : PeriodStartIds.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
+            StartIdsByPeriodName is null ? null
+            : StartIdsByPeriodName.Count > MaxPeriodStartIdCount
+                ? $"At most {MaxPeriodStartIdCount} periods can have a start of their own."
+            : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         );
 
     internal override void WriteFields(ByteWriter writer)
@@ -85,9 +85,9 @@ public sealed record CreateRegisterCommand(
         writer.WriteBool(IsChronological);
         writer.WriteVarUInt64((ulong)StartId);
         writer.WriteVarUInt64((ulong)(IdempotencyKeyRetentionMs ?? 0));
-        writer.WriteVarUInt64((ulong)(PeriodStartIds?.Count ?? 0));
+        writer.WriteVarUInt64((ulong)(StartIdsByPeriodName?.Count ?? 0));
         foreach (
-            var (period, start) in (PeriodStartIds ?? new Dictionary<string, long>()).OrderBy(
+            var (period, start) in (StartIdsByPeriodName ?? new Dictionary<string, long>()).OrderBy(
                 static entry => entry.Key,
                 StringComparer.Ordinal
             )
@@ -103,14 +103,14 @@ public sealed record CreateRegisterCommand(
         var command = new CreateRegisterCommand(
             name,
             reader.ReadString(),
-            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedInt32(int.MaxValue)),
+            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)),
             reader.ReadBool(),
             (long)reader.ReadVarUInt64(),
             reader.ReadVarUInt64() is > 0 and var retention ? (long)retention : null
         );
         var startIds = new Dictionary<string, long>(StringComparer.Ordinal);
         for (
-            var remaining = reader.ReadBoundedInt32(MaxPeriodStartIds);
+            var remaining = reader.ReadBoundedVarInt32(MaxPeriodStartIdCount);
             remaining > 0 && !reader.HasFailed;
             remaining--
         )
@@ -121,13 +121,13 @@ public sealed record CreateRegisterCommand(
             }
         }
 
-        return startIds.Count == 0 ? command : command with { PeriodStartIds = startIds };
+        return startIds.Count == 0 ? command : command with { StartIdsByPeriodName = startIds };
     }
 
     private string? ValidatePeriodStartId(KeyValuePair<string, long> start) =>
         PeriodRule.TryParsePeriodName(start.Key, out _)
-            ? SequenceRules.ValidateStart(start.Value)
-            : $"'{start.Key}' is no period of these numbers; such as {PeriodRule.GetPeriodName(PeriodRule.GetPeriodStart(new DateOnly(2026, 12, 31)))}.";
+            ? SequenceRules.ValidateStartId(start.Value)
+            : $"'{start.Key}' is no period of these numbers; such as {PeriodRule.GetPeriodName(PeriodRule.GetPeriodStartDate(new DateOnly(2026, 12, 31)))}.";
 }
 
 /// <summary>Has numbers printed in another way, from the first period on in which none was given.</summary>
@@ -137,7 +137,8 @@ public sealed record SetFormatCommand(string RegisterName, string FormatPattern)
 
     // Whether it tells the periods apart depends on the register.
     public override string? Validate() =>
-        SequenceName.Validate(RegisterName) ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));
+        ResourceNameRules.Validate(RegisterName)
+        ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -158,7 +159,7 @@ public sealed record IssueNumbersCommand(
     internal override CommandKind Kind => CommandKind.IssueNumbers;
 
     public override string? Validate() =>
-        SequenceName.Validate(RegisterName)
+        ResourceNameRules.Validate(RegisterName)
         ?? PeriodRule.ValidateDate(DocumentDate)
         ?? (
             Count is >= 1 and <= MaxNumbersPerCommand
@@ -177,16 +178,16 @@ public sealed record IssueNumbersCommand(
 }
 
 /// <summary>Marks a number that never became a document.</summary>
-/// <param name="Number">As it is printed, or its id where only one period has given it.</param>
-public sealed record VoidNumberCommand(string RegisterName, string Number, string Reason)
+/// <param name="FormattedNumberOrId">As it is printed, or its id where only one period has given it.</param>
+public sealed record VoidNumberCommand(string RegisterName, string FormattedNumberOrId, string Reason)
     : RegisterCommand(RegisterName)
 {
     internal override CommandKind Kind => CommandKind.VoidNumber;
 
     public override string? Validate() =>
-        SequenceName.Validate(RegisterName)
+        ResourceNameRules.Validate(RegisterName)
         ?? (
-            Number is { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
+            FormattedNumberOrId is { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 ? null
                 : "Say which number it is, such as INV-2026-00017."
         )
@@ -195,7 +196,7 @@ public sealed record VoidNumberCommand(string RegisterName, string Number, strin
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
-        writer.WriteString(Number);
+        writer.WriteString(FormattedNumberOrId);
         writer.WriteString(Reason);
     }
 }
@@ -207,7 +208,7 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
     internal override CommandKind Kind => CommandKind.ClosePeriod;
 
     public override string? Validate() =>
-        SequenceName.Validate(RegisterName)
+        ResourceNameRules.Validate(RegisterName)
         ?? (
             PeriodName is { Length: > 0 and <= NumberFormat.MaxPatternLength }
                 ? null
@@ -226,20 +227,20 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
 /// Removes numbers that were archived: those given up to the position at which the register was read.
 /// </summary>
 /// <param name="PeriodName">Of one period only; empty for all.</param>
-public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodName, ulong MaxLogPosition)
+public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodName, ulong ArchivedUpToLogPosition)
     : RegisterCommand(RegisterName)
 {
     internal override CommandKind Kind => CommandKind.ArchiveNumbers;
 
     public override string? Validate() =>
-        SequenceName.Validate(RegisterName)
+        ResourceNameRules.Validate(RegisterName)
         ?? (PeriodName is { Length: <= NumberFormat.MaxPatternLength } ? null : "Say which period, such as 2026.");
 
     internal override void WriteFields(ByteWriter writer)
     {
         base.WriteFields(writer);
         writer.WriteString(PeriodName);
-        writer.WriteVarUInt64(MaxLogPosition);
+        writer.WriteVarUInt64(ArchivedUpToLogPosition);
     }
 }
 
@@ -260,11 +261,11 @@ internal ref struct IssueNumbersCommandFields
         {
             RegisterName = reader.ReadLengthPrefixedBytes(),
             DocumentDate = NumberFormatRow.ReadDate(ref reader),
-            Count = reader.ReadBoundedInt32(RegisterCommand.MaxNumbersPerCommand),
+            Count = reader.ReadBoundedVarInt32(RegisterCommand.MaxNumbersPerCommand),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
         if (
-            !SequenceName.IsValid(request.RegisterName)
+            !ResourceNameRules.IsValid(request.RegisterName)
             || PeriodRule.ValidateDate(request.DocumentDate) is not null
             || request.Count == 0
             || !(request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey))

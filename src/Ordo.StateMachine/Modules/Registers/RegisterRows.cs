@@ -5,8 +5,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>What holds for a register as long as it lives.</summary>
-/// <param name="IsChronological">Whether no number is dated before the one that came before it in its period.</param>
-internal readonly record struct RegisterRow(string RegisterName, PeriodRule PeriodRule, bool IsChronological)
+/// <param name="EnforcesDateOrder">Whether no number is dated before the one that came before it in its period.</param>
+internal readonly record struct RegisterRow(string RegisterName, PeriodRule PeriodRule, bool EnforcesDateOrder)
     : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
@@ -15,14 +15,14 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
         writer.WriteString(RegisterName);
         writer.WriteByte((byte)PeriodRule.Kind);
         writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
-        writer.WriteBool(IsChronological);
+        writer.WriteBool(EnforcesDateOrder);
     }
 
     public static RegisterRow Read(ref ByteReader reader)
     {
         var row = new RegisterRow(
             reader.ReadString(),
-            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedInt32(int.MaxValue)),
+            new PeriodRule((PeriodKind)reader.ReadByte(), reader.ReadBoundedVarInt32(int.MaxValue)),
             reader.ReadBool()
         );
         if (row.PeriodRule.Validate() is not null)
@@ -37,7 +37,7 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
 /// <summary>How numbers are printed from one period on, until the next format's.</summary>
 internal readonly record struct NumberFormatRow(
     string RegisterName,
-    DateOnly EffectiveFromPeriod,
+    DateOnly EffectiveFromDate,
     string FormatPattern,
     ulong OwnerUserId
 ) : IStateRecord
@@ -46,7 +46,7 @@ internal readonly record struct NumberFormatRow(
     {
         writer.WriteByte((byte)RecordKind.NumberFormat);
         writer.WriteString(RegisterName);
-        writer.WriteVarUInt64((ulong)EffectiveFromPeriod.DayNumber);
+        writer.WriteVarUInt64((ulong)EffectiveFromDate.DayNumber);
         writer.WriteString(FormatPattern);
         writer.WriteVarUInt64(OwnerUserId);
     }
@@ -55,21 +55,21 @@ internal readonly record struct NumberFormatRow(
         new(reader.ReadString(), ReadDate(ref reader), reader.ReadString(), reader.ReadVarUInt64());
 
     internal static DateOnly ReadDate(ref ByteReader reader) =>
-        DateOnly.FromDayNumber(reader.ReadBoundedInt32(DateOnly.MaxValue.DayNumber));
+        DateOnly.FromDayNumber(reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber));
 }
 
 /// <summary>One period: where its numbers stand.</summary>
-/// <param name="PeriodStart">Its first day.</param>
+/// <param name="PeriodStartDate">Its first day.</param>
 /// <param name="FirstRetainedId">Numbers below this one are archived.</param>
-/// <param name="LastId">The number given last; one below the start when none was.</param>
+/// <param name="LastIssuedId">The number given last; one below the start when none was.</param>
 /// <param name="LastDocumentDate">What that one's document is dated.</param>
 /// <param name="ClosedAtMs">The clock of the member that closed it, in unix milliseconds; 0 while it is open.</param>
 internal readonly record struct PeriodRow(
     string RegisterName,
-    DateOnly PeriodStart,
+    DateOnly PeriodStartDate,
     long StartId,
     long FirstRetainedId,
-    long LastId,
+    long LastIssuedId,
     DateOnly LastDocumentDate,
     long ClosedAtMs
 ) : IStateRecord
@@ -79,13 +79,13 @@ internal readonly record struct PeriodRow(
 
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.Period);
+        writer.WriteByte((byte)RecordKind.RegisterPeriod);
         writer.WriteByte((byte)RegisterName.Length);
         Encoding.ASCII.GetBytes(RegisterName, writer.AppendSpan(RegisterName.Length));
-        writer.WriteUInt32((uint)PeriodStart.DayNumber);
+        writer.WriteUInt32((uint)PeriodStartDate.DayNumber);
         writer.WriteUInt64((ulong)StartId);
         writer.WriteUInt64((ulong)FirstRetainedId);
-        writer.WriteUInt64((ulong)LastId);
+        writer.WriteUInt64((ulong)LastIssuedId);
         writer.WriteUInt32((uint)LastDocumentDate.DayNumber);
         writer.WriteUInt64((ulong)ClosedAtMs);
         writer.WriteVarUInt64(OwnerUserId);
@@ -117,7 +117,7 @@ internal readonly record struct PeriodRow(
             || last < start - 1
             || firstRetainedId < start
             || firstRetainedId - 1 > last
-            || row.ClosedAtMs is < 0 or > CommandCodec.MaxTimeMs
+            || row.ClosedAtMs is < 0 or > CommandCodec.MaxUnixTimeMs
         )
         {
             reader.MarkFailed();
@@ -140,14 +140,14 @@ internal readonly record struct PeriodRow(
 }
 
 /// <summary>A number that never became a document.</summary>
-/// <param name="LogPosition">
+/// <param name="VoidedAtLogPosition">
 /// When it was voided in the order: an archive that was written before must not remove it.
 /// </param>
 internal readonly record struct VoidedNumberRow(
     string RegisterName,
-    DateOnly PeriodStart,
-    long Id,
-    ulong LogPosition,
+    DateOnly PeriodStartDate,
+    long NumberId,
+    ulong VoidedAtLogPosition,
     long VoidedAtMs,
     string Reason,
     ulong OwnerUserId
@@ -157,9 +157,9 @@ internal readonly record struct VoidedNumberRow(
     {
         writer.WriteByte((byte)RecordKind.VoidedNumber);
         writer.WriteString(RegisterName);
-        writer.WriteVarUInt64((ulong)PeriodStart.DayNumber);
-        writer.WriteVarUInt64((ulong)Id);
-        writer.WriteVarUInt64(LogPosition);
+        writer.WriteVarUInt64((ulong)PeriodStartDate.DayNumber);
+        writer.WriteVarUInt64((ulong)NumberId);
+        writer.WriteVarUInt64(VoidedAtLogPosition);
         writer.WriteVarUInt64((ulong)VoidedAtMs);
         writer.WriteString(Reason);
         writer.WriteVarUInt64(OwnerUserId);
@@ -181,7 +181,7 @@ internal readonly record struct VoidedNumberRow(
 internal readonly ref struct IssuedNumberRow
 {
     /// <summary>Where in the order it was given.</summary>
-    public ulong LogPosition { get; private init; }
+    public ulong IssuedAtLogPosition { get; private init; }
 
     /// <summary>What its document is dated.</summary>
     public DateOnly DocumentDate { get; private init; }
@@ -194,7 +194,7 @@ internal readonly ref struct IssuedNumberRow
     /// <summary>
     /// Whether it was given between a backup and its restore: the date only says how it is printed then.
     /// </summary>
-    public bool IsLostInRestore => IssuedAtMs == 0;
+    public bool AreDetailsLostInRestore => IssuedAtMs == 0;
 
     /// <summary>The user whose quota the number counts against, or 0.</summary>
     public ulong OwnerUserId { get; private init; }
@@ -231,14 +231,14 @@ internal readonly ref struct IssuedNumberRow
         var reader = new ByteReader(record[1..]);
         row = new IssuedNumberRow
         {
-            LogPosition = reader.ReadVarUInt64(),
+            IssuedAtLogPosition = reader.ReadVarUInt64(),
             DocumentDate = NumberFormatRow.ReadDate(ref reader),
             IssuedAtMs = (long)reader.ReadVarUInt64(),
             OwnerUserId = reader.ReadVarUInt64(),
-            IdempotencyKey = reader.ReadBytes(reader.Remaining),
+            IdempotencyKey = reader.ReadBytes(reader.RemainingBytes),
         };
         return !reader.HasFailed
-            && row.IssuedAtMs is >= 0 and <= CommandCodec.MaxTimeMs
+            && row.IssuedAtMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
             && (row.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(row.IdempotencyKey));
     }
 }

@@ -10,16 +10,16 @@ public sealed partial class RegisterTable
 {
     /// <summary>Describes the register of a sequence; null when it has none.</summary>
     public RegisterDescription? DescribeRegister(string name) =>
-        _sequences.Find(name)?.Register is { } register
+        _sequences.Find(name)?.NumberRegister is { } register
             ? new RegisterDescription(
                 register.Row.PeriodRule,
-                register.Row.IsChronological,
+                register.Row.EnforcesDateOrder,
                 [
                     .. register.FormatRows.Select(format =>
                         (
-                            format.EffectiveFromPeriod == default
+                            format.EffectiveFromDate == default
                                 ? ""
-                                : register.Row.PeriodRule.GetPeriodName(format.EffectiveFromPeriod),
+                                : register.Row.PeriodRule.GetPeriodName(format.EffectiveFromDate),
                             format.FormatPattern
                         )
                     ),
@@ -42,7 +42,7 @@ public sealed partial class RegisterTable
         int limit
     )
     {
-        if (_sequences.Find(name) is not { Register: { } register })
+        if (_sequences.Find(name) is not { NumberRegister: { } register })
         {
             return (_sequences.Find(name) is null ? CommandStatus.NotFound : CommandStatus.RegisterNotFound, null);
         }
@@ -53,10 +53,10 @@ public sealed partial class RegisterTable
         }
 
         var archivedCount = register.ArchivedNumberCount;
-        if (query.Number.Length > 0)
+        if (query.FormattedNumberOrId.Length > 0)
         {
-            var status = register.FindNumber(query.Number, out var numberPeriod, out var numberId);
-            return status == CommandStatus.Ok && numberPeriod!.TryFindNumber(numberId, out var found)
+            var status = register.FindIssuedNumber(query.FormattedNumberOrId, out var numberPeriod, out var numberId);
+            return status == CommandStatus.Ok && numberPeriod!.TryFindRetainedNumber(numberId, out var found)
                 ? (
                     status,
                     new RegisterPage(
@@ -76,23 +76,23 @@ public sealed partial class RegisterTable
         var asOf = cursor.AsOfLogPosition == 0 ? position : cursor.AsOfLogPosition;
         foreach (
             var period in register.Periods.Where(period =>
-                period.Row.PeriodStart >= cursor.PeriodStart
+                period.Row.PeriodStartDate >= cursor.PeriodStartDate
                 && (
                     query.PeriodName.Length == 0
-                    || register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStart) == query.PeriodName
+                    || register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate) == query.PeriodName
                 )
             )
         )
         {
             var id = Math.Max(
                 Math.Max(period.Row.FirstRetainedId, query.FromId),
-                period.Row.PeriodStart == cursor.PeriodStart ? cursor.Id : 0
+                period.Row.PeriodStartDate == cursor.PeriodStartDate ? cursor.NextNumberId : 0
             );
             for (
                 ;
-                id <= Math.Min(period.Row.LastId, query.ToId)
-                    && period.TryFindNumber(id, out var number)
-                    && number.LogPosition <= asOf;
+                id <= Math.Min(period.Row.LastIssuedId, query.ToId)
+                    && period.TryFindRetainedNumber(id, out var number)
+                    && number.IssuedAtLogPosition <= asOf;
                 id++
             )
             {
@@ -100,11 +100,14 @@ public sealed partial class RegisterTable
                 {
                     return (
                         CommandStatus.Ok,
-                        new RegisterPage(numbers, new RegisterCursor(period.Row.PeriodStart, id, asOf, archivedCount))
+                        new RegisterPage(
+                            numbers,
+                            new RegisterCursor(period.Row.PeriodStartDate, id, asOf, archivedCount)
+                        )
                     );
                 }
 
-                if (query.MatchesDate(number.IsLostInRestore ? default : number.DocumentDate))
+                if (query.MatchesDate(number.AreDetailsLostInRestore ? default : number.DocumentDate))
                 {
                     numbers.Add(DescribeNumber(register, period, id, number, asOf));
                 }
@@ -121,18 +124,18 @@ public sealed partial class RegisterTable
     {
         var row = period.Row;
         return new PeriodDescription(
-            register.Row.PeriodRule.GetPeriodName(row.PeriodStart),
+            register.Row.PeriodRule.GetPeriodName(row.PeriodStartDate),
             row.StartId,
-            row.LastId,
-            row.LastId < row.StartId
+            row.LastIssuedId,
+            row.LastIssuedId < row.StartId
                 ? null
                 : (
-                    period.TryFindNumber(row.LastId, out var last)
+                    period.TryFindRetainedNumber(row.LastIssuedId, out var last)
                         ? register.GetNumberTemplate(last.DocumentDate)
                         : register.GetNumberTemplate(
-                            row.LastDocumentDate == default ? row.PeriodStart : row.LastDocumentDate
+                            row.LastDocumentDate == default ? row.PeriodStartDate : row.LastDocumentDate
                         )
-                ).Format(row.LastId),
+                ).Format(row.LastIssuedId),
             row.FirstRetainedId,
             period.VoidedNumbers.Count,
             row.ClosedAtMs
@@ -148,14 +151,15 @@ public sealed partial class RegisterTable
     )
     {
         var voidRow =
-            period.FindVoidedNumberIndex(id) is >= 0 and var index && period.VoidedNumbers[index].LogPosition <= asOf
+            period.FindVoidedNumberIndex(id) is >= 0 and var index
+            && period.VoidedNumbers[index].VoidedAtLogPosition <= asOf
                 ? period.VoidedNumbers[index]
                 : default;
         return new IssuedNumberDescription(
-            register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStart),
+            register.Row.PeriodRule.GetPeriodName(period.Row.PeriodStartDate),
             id,
             register.GetNumberTemplate(number.DocumentDate).Format(id),
-            number.IsLostInRestore ? null : number.DocumentDate,
+            number.AreDetailsLostInRestore ? null : number.DocumentDate,
             number.IssuedAtMs,
             Encoding.ASCII.GetString(number.IdempotencyKey),
             voidRow.VoidedAtMs,
@@ -183,7 +187,7 @@ public sealed record RegisterDescription(
 public sealed record PeriodDescription(
     string Name,
     long StartId,
-    long LastId,
+    long LastIssuedId,
     string? LastFormattedNumber,
     long FirstRetainedId,
     int VoidedCount,
@@ -212,14 +216,14 @@ public sealed record IssuedNumberDescription(
 /// <summary>
 /// Which numbers somebody wants to see: those of one period, of some ids, or whose documents are of some dates.
 /// </summary>
-/// <param name="Number">Only this one, as it is printed or by its id alone; empty for all.</param>
+/// <param name="FormattedNumberOrId">Only this one, as it is printed or by its id alone; empty for all.</param>
 public sealed record RegisterQuery(
     string PeriodName = "",
     long FromId = 0,
     long ToId = long.MaxValue,
     DateOnly? FromDate = null,
     DateOnly? ToDate = null,
-    string Number = ""
+    string FormattedNumberOrId = ""
 )
 {
     internal bool MatchesDate(DateOnly date) =>
@@ -229,7 +233,7 @@ public sealed record RegisterQuery(
 /// <summary>Some numbers of a register, and where the next ones begin.</summary>
 public sealed record RegisterPage(IReadOnlyList<IssuedNumberDescription> Numbers, RegisterCursor NextCursor)
 {
-    public bool IsLastPage => NextCursor.PeriodStart == DateOnly.MaxValue;
+    public bool IsLastPage => NextCursor.PeriodStartDate == DateOnly.MaxValue;
 }
 
 /// <summary>Where to go on in a register, read as it was at a position.</summary>
@@ -237,8 +241,8 @@ public sealed record RegisterPage(IReadOnlyList<IssuedNumberDescription> Numbers
 /// How many numbers had been archived then: a register from which some are removed cannot be read on.
 /// </param>
 public readonly record struct RegisterCursor(
-    DateOnly PeriodStart,
-    long Id,
+    DateOnly PeriodStartDate,
+    long NextNumberId,
     ulong AsOfLogPosition,
     long ArchivedNumberCount
 );

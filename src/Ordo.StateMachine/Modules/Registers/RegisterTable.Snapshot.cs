@@ -8,16 +8,16 @@ namespace Ordo.StateMachine;
 /// <summary>Registers to an image, and back.</summary>
 public sealed partial class RegisterTable
 {
-    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
+    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
     {
-        var registers = _sequences.All.Select(static sequence => sequence.Register).OfType<Register>().ToList();
+        var registers = _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>().ToList();
         if (registers.Count > 0)
         {
             sections.Add(new RegistersSnapshotSection(registers));
         }
     }
 
-    bool? IStateFeature.TryLoadSnapshotRecord(
+    bool? IStateMachineModule.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -34,11 +34,11 @@ public sealed partial class RegisterTable
                 return NumberFormatRow.Read(ref fields) is var format
                     && !fields.HasFailed
                     && TryLoadSnapshotRow(format);
-            case RecordKind.Period:
+            case RecordKind.RegisterPeriod:
                 return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoadSnapshotRow(period);
             case RecordKind.IssuedNumber:
-                fields.ReadBytes(fields.Remaining);
-                return IssuedNumberRow.TryRead(record, out _) && TryLoadNumber(record);
+                fields.ReadBytes(fields.RemainingBytes);
+                return IssuedNumberRow.TryRead(record, out _) && TryLoadIssuedNumber(record);
             case RecordKind.VoidedNumber:
                 return VoidedNumberRow.Read(ref fields) is var voidRow
                     && !fields.HasFailed
@@ -48,13 +48,13 @@ public sealed partial class RegisterTable
         }
     }
 
-    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         if (
             command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
             || !_sequences.TryFindIdempotencyKey(issue.RegisterName, key, timeMs, out var sequence, out var record)
-            || sequence.Register is not { } register
+            || sequence.NumberRegister is not { } register
             || record.ReadFields().Request.IdCount != issue.Count
         )
         {
@@ -67,20 +67,26 @@ public sealed partial class RegisterTable
 
     private Register AddRegister(Sequence sequence, RegisterRow row)
     {
-        sequence.Register = new Register(_contentHash, _quotas, row, sequence.Row.Start, sequence.Row.OwnerUserId);
+        sequence.NumberRegister = new Register(
+            _contentHash,
+            _quotas,
+            row,
+            sequence.Row.StartId,
+            sequence.Row.OwnerUserId
+        );
         _contentHash.Add(row);
-        _quotas.Charge(
+        _quotas.AddUsage(
             QuotaResource.Registers,
             sequence.Row.OwnerUserId,
             MemoryFootprint.ForRegister(row.RegisterName.Length)
         );
-        return sequence.Register;
+        return sequence.NumberRegister;
     }
 
     private bool TryLoadSnapshotRow(in RegisterRow row)
     {
         var isValid =
-            _sequences.Find(row.RegisterName) is { Register: null } sequence
+            _sequences.Find(row.RegisterName) is { NumberRegister: null } sequence
             && (
                 _lastLoadedRegister is null
                 || string.CompareOrdinal(_lastLoadedRegister.Row.RegisterName, row.RegisterName) < 0
@@ -92,14 +98,12 @@ public sealed partial class RegisterTable
     private bool TryLoadSnapshotRow(in NumberFormatRow row)
     {
         var isValid =
-            _sequences.Find(row.RegisterName)?.Register is { } register
+            _sequences.Find(row.RegisterName)?.NumberRegister is { } register
             && NumberFormat.Validate(row.FormatPattern, register.Row.PeriodRule) is null
-            && (
-                register.FormatRows.Count == 0 || register.FormatRows[^1].EffectiveFromPeriod < row.EffectiveFromPeriod
-            );
+            && (register.FormatRows.Count == 0 || register.FormatRows[^1].EffectiveFromDate < row.EffectiveFromDate);
         if (isValid)
         {
-            _sequences.Find(row.RegisterName)!.Register!.SetFormat(row);
+            _sequences.Find(row.RegisterName)!.NumberRegister!.SetFormatFromPeriod(row);
         }
 
         return isValid;
@@ -107,25 +111,25 @@ public sealed partial class RegisterTable
 
     private bool TryLoadSnapshotRow(in PeriodRow row)
     {
-        var register = _sequences.Find(row.RegisterName)?.Register;
+        var register = _sequences.Find(row.RegisterName)?.NumberRegister;
         var isValid =
             register is { FormatRows.Count: > 0 }
-            && register.Row.PeriodRule.GetPeriodStart(row.PeriodStart) == row.PeriodStart
-            && register.FindPeriod(row.PeriodStart) is null;
+            && register.Row.PeriodRule.GetPeriodStartDate(row.PeriodStartDate) == row.PeriodStartDate
+            && register.FindPeriod(row.PeriodStartDate) is null;
         (_lastLoadedRegister, _lastLoadedPeriod) = isValid ? (register, register!.AddPeriod(row)) : default;
         return isValid;
     }
 
     /// <summary>Takes a number of the period loaded last.</summary>
-    private bool TryLoadNumber(ReadOnlySpan<byte> record)
+    private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record)
     {
         var isValid =
             _lastLoadedPeriod is { } period
-            && period.IssuedNumbers.Count <= period.Row.LastId - period.Row.FirstRetainedId
-            && RetainedNumberCount < _limits.MaxRegisterNumbers;
+            && period.IssuedNumbers.Count <= period.Row.LastIssuedId - period.Row.FirstRetainedId
+            && RetainedNumberCount < _limits.MaxRetainedRegisterNumbers;
         if (isValid)
         {
-            _lastLoadedRegister!.AddNumber(_lastLoadedPeriod!, record);
+            _lastLoadedRegister!.AddIssuedNumberRecord(_lastLoadedPeriod!, record);
         }
 
         return isValid;
@@ -133,14 +137,14 @@ public sealed partial class RegisterTable
 
     private bool TryLoadSnapshotRow(in VoidedNumberRow row)
     {
-        var register = _sequences.Find(row.RegisterName)?.Register;
+        var register = _sequences.Find(row.RegisterName)?.NumberRegister;
         var isValid =
-            register?.FindPeriod(row.PeriodStart) is { } period
-            && period.TryFindNumber(row.Id, out _)
-            && period.FindVoidedNumberIndex(row.Id) < 0;
+            register?.FindPeriod(row.PeriodStartDate) is { } period
+            && period.TryFindRetainedNumber(row.NumberId, out _)
+            && period.FindVoidedNumberIndex(row.NumberId) < 0;
         if (isValid)
         {
-            register!.AddVoidedNumber(register.FindPeriod(row.PeriodStart)!, row);
+            register!.AddVoidedNumber(register.FindPeriod(row.PeriodStartDate)!, row);
         }
 
         return isValid;
@@ -173,7 +177,7 @@ public sealed partial class RegisterTable
             ];
         }
 
-        public RecordKind Kind => RecordKind.Register;
+        public RecordKind FirstRecordKind => RecordKind.Register;
 
         public void WriteTo(StateSnapshotWriter writer)
         {

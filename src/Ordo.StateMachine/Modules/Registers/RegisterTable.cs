@@ -7,11 +7,11 @@ namespace Ordo.StateMachine;
 /// <summary>
 /// The registers of all sequences that have one: numbers as people print them, and what became of each.
 /// </summary>
-public sealed partial class RegisterTable : IStateFeature
+public sealed partial class RegisterTable : IStateMachineModule
 {
     private static readonly Dictionary<string, long> NoPeriodStartIds = [];
 
-    private readonly ContentHash _contentHash;
+    private readonly IncrementalStateHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys;
@@ -20,7 +20,7 @@ public sealed partial class RegisterTable : IStateFeature
     private Period? _lastLoadedPeriod;
 
     internal RegisterTable(
-        ContentHash contentHash,
+        IncrementalStateHash contentHash,
         StateLimits limits,
         QuotaTable quotas,
         IdempotencyKeyStore keys,
@@ -29,11 +29,11 @@ public sealed partial class RegisterTable : IStateFeature
         (_contentHash, _limits, _quotas, _idempotencyKeys, _sequences) = (contentHash, limits, quotas, keys, sequences);
 
     /// <summary>How many numbers all registers hold that are not archived.</summary>
-    public int RetainedNumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).Count;
+    public int RetainedNumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).RecordCount;
 
-    void IStateFeature.RemoveExpired(long timeMs) { }
+    void IStateMachineModule.RemoveExpired(long timeMs) { }
 
-    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var wallClockMs = command.Header.WallClockMs.GetValueOrDefault();
@@ -57,12 +57,12 @@ public sealed partial class RegisterTable : IStateFeature
 
         return _sequences.Find(request.RegisterName) is not { } sequence
                 ? CommandResult.FromStatus(CommandStatus.NotFound)
-            : sequence.Register is not { } register ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
+            : sequence.NumberRegister is not { } register ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
             : request switch
             {
                 SetFormatCommand set => SetFormat(register, set.FormatPattern, context),
                 VoidNumberCommand voidCommand => VoidNumber(sequence, register, voidCommand, context, wallClockMs),
-                ClosePeriodCommand close => ClosePeriod(register, close, context, wallClockMs),
+                ClosePeriodCommand close => CloseOrReopenPeriod(register, close, context, wallClockMs),
                 _ => RemoveArchivedNumbers(register, (ArchiveNumbersCommand)request),
             };
     }
@@ -74,37 +74,42 @@ public sealed partial class RegisterTable : IStateFeature
     {
         var sequence = _sequences.Find(request.RegisterName);
         if (
-            sequence?.Register is { } existingRegister
+            sequence?.NumberRegister is { } existingRegister
             && TryFindIdempotencyKey(sequence, request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return CreateReplayedResult(existingRegister, keyRecord, request.Count);
         }
 
-        if (sequence?.Register is not { } register)
+        if (sequence?.NumberRegister is not { } register)
         {
             return _sequences.CanIssueIds(request.RegisterName, sequence, createIfMissing: false, out var rejection)
                 ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
                 : rejection;
         }
 
-        var periodStart = register.Row.PeriodRule.GetPeriodStart(request.DocumentDate);
+        var periodStart = register.Row.PeriodRule.GetPeriodStartDate(request.DocumentDate);
         var period = register.FindPeriod(periodStart);
         var isClosed = period?.Row.ClosedAtMs > 0; // Reported first, because releasing a closed period would not help.
         if (
             !isClosed
-            && _sequences.RestoreFences.Find(register.Row.RegisterName, periodStart) is { IsActive: true } fence
+            && _sequences.RestoreFences.FindEffectiveFence(register.Row.RegisterName, periodStart)
+                is { IsActive: true } fence
         )
         {
             return CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
             {
-                LastIdOrOffset = register.GetLastId(period),
+                LastIdOrOffset = register.GetLastIssuedId(period),
                 IdempotencyKeyExpiresAtMs = fence.BackupTimeMs,
                 NumberTemplate = register.GetNumberTemplate(request.DocumentDate),
             };
         }
 
-        if (CheckCanIssue(register.GetLastId(period), period, request) is var status and not CommandStatus.Ok)
+        if (
+            CheckPeriodOpenAndNotExhausted(register.GetLastIssuedId(period), period, request)
+            is var status
+                and not CommandStatus.Ok
+        )
         {
             return CommandResult.FromStatus(status) with { IdempotencyKeyExpiresAtMs = period?.Row.ClosedAtMs ?? 0 };
         }
@@ -112,7 +117,7 @@ public sealed partial class RegisterTable : IStateFeature
         var usage = MemoryFootprint.ForIssuedNumbers(request.Count, request.IdempotencyKey.Length);
         if (period is null)
         {
-            usage = usage.Plus(MemoryFootprint.ForPeriod(request.RegisterName.Length));
+            usage = usage.Plus(MemoryFootprint.ForRegisterPeriod(request.RegisterName.Length));
         }
 
         if (
@@ -123,12 +128,12 @@ public sealed partial class RegisterTable : IStateFeature
             return quotaRejection;
         }
 
-        period ??= register.OpenPeriod(periodStart, context);
+        period ??= register.CreatePeriod(periodStart, context);
         var date =
-            register.Row.IsChronological && period.Row.LastDocumentDate > request.DocumentDate
+            register.Row.EnforcesDateOrder && period.Row.LastDocumentDate > request.DocumentDate
                 ? period.Row.LastDocumentDate
                 : request.DocumentDate;
-        var first = period.Row.LastId + 1;
+        var first = period.Row.LastIssuedId + 1;
         register.IssueNumbers(period, request.Count, date, context, wallClockMs, request.IdempotencyKey);
         var expiresAtMs = request.IdempotencyKey.IsEmpty
             ? 0
@@ -147,7 +152,11 @@ public sealed partial class RegisterTable : IStateFeature
         );
     }
 
-    private static CommandStatus CheckCanIssue(long last, Period? period, in IssueNumbersCommandFields request) =>
+    private static CommandStatus CheckPeriodOpenAndNotExhausted(
+        long last,
+        Period? period,
+        in IssueNumbersCommandFields request
+    ) =>
         period?.Row.ClosedAtMs > 0 ? CommandStatus.PeriodClosed
         : last >= long.MaxValue - request.Count ? CommandStatus.SequenceExhausted // One stays free, so that there is a next one to speak of.
         : CommandStatus.Ok;
@@ -162,26 +171,26 @@ public sealed partial class RegisterTable : IStateFeature
         {
             var row = sequence.Row;
             var isSame =
-                sequence.Register is { } register
+                sequence.NumberRegister is { } register
                 && register.Row.PeriodRule == rule
-                && register.Row.IsChronological == create.IsChronological
-                && row.Start == create.StartId
+                && register.Row.EnforcesDateOrder == create.IsChronological
+                && row.StartId == create.StartId
                 && register.FormatRows.Any(format => format.FormatPattern == create.FormatPattern)
-                && (create.PeriodStartIds ?? NoPeriodStartIds).All(start =>
+                && (create.StartIdsByPeriodName ?? NoPeriodStartIds).All(start =>
                     rule.TryParsePeriodName(start.Key, out var periodStart)
                     && register.FindPeriod(periodStart)?.Row.StartId == start.Value
                 )
                 && (create.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs) == row.IdempotencyKeyRetentionMs;
-            return SequenceTable.CreateSettingsResult(
+            return SequenceTable.CreateResultWithSequenceSettings(
                 isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
-                sequence.EffectiveState
+                sequence.RowWithEffectiveLastId
             ) with
             {
                 AlreadyExisted = true,
             };
         }
 
-        if (!context.IsAdminOf(create.RegisterName))
+        if (!context.HasAdminPermissionOn(create.RegisterName))
         {
             return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
@@ -189,7 +198,7 @@ public sealed partial class RegisterTable : IStateFeature
         var nameLength = create.RegisterName.Length;
         var periods = new QuotaUsage(
             0,
-            (create.PeriodStartIds?.Count ?? 0) * MemoryFootprint.ForPeriod(nameLength).Bytes
+            (create.StartIdsByPeriodName?.Count ?? 0) * MemoryFootprint.ForRegisterPeriod(nameLength).MemoryBytes
         );
         var usage = MemoryFootprint
             .ForRegister(nameLength)
@@ -212,21 +221,21 @@ public sealed partial class RegisterTable : IStateFeature
             out var removedNextId
         );
         var newRegister = AddRegister(added, new RegisterRow(create.RegisterName, rule, create.IsChronological));
-        newRegister.SetFormat(
+        newRegister.SetFormatFromPeriod(
             new NumberFormatRow(
                 create.RegisterName,
-                EffectiveFromPeriod: default,
+                EffectiveFromDate: default,
                 create.FormatPattern,
                 context.OwnerUserId
             )
         );
-        foreach (var (name, start) in create.PeriodStartIds ?? NoPeriodStartIds)
+        foreach (var (name, start) in create.StartIdsByPeriodName ?? NoPeriodStartIds)
         {
             _ = rule.TryParsePeriodName(name, out var periodStart);
-            newRegister.OpenPeriod(periodStart, context, start);
+            newRegister.CreatePeriod(periodStart, context, start);
         }
 
-        return SequenceTable.CreateSettingsResult(CommandStatus.Ok, added.EffectiveState) with
+        return SequenceTable.CreateResultWithSequenceSettings(CommandStatus.Ok, added.RowWithEffectiveLastId) with
         {
             FirstIdOrOffset = removedNextId,
         };
@@ -262,7 +271,7 @@ public sealed partial class RegisterTable : IStateFeature
             return quotaRejection;
         }
 
-        register.SetFormat(
+        register.SetFormatFromPeriod(
             new NumberFormatRow(register.Row.RegisterName, register.NextUnusedPeriodStart, format, context.OwnerUserId)
         );
         return CommandResult.FromStatus(CommandStatus.Ok);
@@ -276,13 +285,13 @@ public sealed partial class RegisterTable : IStateFeature
         long wallClockMs
     )
     {
-        var status = register.FindNumber(voidCommand.Number, out var period, out var id);
+        var status = register.FindIssuedNumber(voidCommand.FormattedNumberOrId, out var period, out var id);
         if (status != CommandStatus.Ok)
         {
             return CommandResult.FromStatus(status);
         }
 
-        period!.TryFindNumber(id, out var number);
+        period!.TryFindRetainedNumber(id, out var number);
         var template = register.GetNumberTemplate(number.DocumentDate);
         if (period.FindVoidedNumberIndex(id) is >= 0 and var index)
         {
@@ -315,16 +324,16 @@ public sealed partial class RegisterTable : IStateFeature
 
             // Whoever sends the key again must not make a document of it.
             var (fingerprint, first, _) = record.ReadFields();
-            _sequences.StoreIdempotencyKey(sequence, number.IdempotencyKey, fingerprint.AsVoided, first, context);
+            _sequences.StoreIdempotencyKey(sequence, number.IdempotencyKey, fingerprint.WithVoidedFlag, first, context);
         }
 
         register.AddVoidedNumber(
             period,
             new VoidedNumberRow(
                 sequence.Row.Name,
-                period.Row.PeriodStart,
+                period.Row.PeriodStartDate,
                 id,
-                context.Position,
+                context.LogPosition,
                 wallClockMs,
                 voidCommand.Reason,
                 context.OwnerUserId
@@ -346,10 +355,10 @@ public sealed partial class RegisterTable : IStateFeature
         return !request.IsVoided
             && id >= first
             && id < first + request.IdCount
-            && register.Row.PeriodRule.GetPeriodStart(request.DocumentDate) == period.Row.PeriodStart;
+            && register.Row.PeriodRule.GetPeriodStartDate(request.DocumentDate) == period.Row.PeriodStartDate;
     }
 
-    private CommandResult ClosePeriod(
+    private CommandResult CloseOrReopenPeriod(
         Register register,
         ClosePeriodCommand close,
         CommandContext context,
@@ -366,14 +375,15 @@ public sealed partial class RegisterTable : IStateFeature
         {
             if (
                 period is null
-                && CheckQuota(MemoryFootprint.ForPeriod(close.RegisterName.Length), context) is { } quotaRejection
+                && CheckQuota(MemoryFootprint.ForRegisterPeriod(close.RegisterName.Length), context)
+                    is { } quotaRejection
             )
             {
                 return quotaRejection;
             }
 
             register.SetPeriodClosedAt(
-                period ?? register.OpenPeriod(periodStart, context),
+                period ?? register.CreatePeriod(periodStart, context),
                 close.IsClosed ? Math.Max(wallClockMs, 1) : 0
             );
         }
@@ -402,9 +412,9 @@ public sealed partial class RegisterTable : IStateFeature
         if (
             periods.Any(period =>
                 period.VoidedNumbers.Exists(voidRow =>
-                    voidRow.LogPosition > archive.MaxLogPosition
-                    && period.TryFindNumber(voidRow.Id, out var number)
-                    && number.LogPosition <= archive.MaxLogPosition
+                    voidRow.VoidedAtLogPosition > archive.ArchivedUpToLogPosition
+                    && period.TryFindRetainedNumber(voidRow.NumberId, out var number)
+                    && number.IssuedAtLogPosition <= archive.ArchivedUpToLogPosition
                 )
             )
         )
@@ -412,7 +422,9 @@ public sealed partial class RegisterTable : IStateFeature
             return CommandResult.FromStatus(CommandStatus.RegisterChanged);
         }
 
-        var archivedCount = periods.Sum(period => register.RemoveArchivedNumbers(period, archive.MaxLogPosition));
+        var archivedCount = periods.Sum(period =>
+            register.RemoveArchivedNumbers(period, archive.ArchivedUpToLogPosition)
+        );
         return CommandResult.FromStatus(CommandStatus.Ok) with { LastIdOrOffset = archivedCount };
     }
 
@@ -420,15 +432,16 @@ public sealed partial class RegisterTable : IStateFeature
     /// Lets a sequence of a restored cluster go on, above the numbers that are in use. A refusal changes nothing.
     /// </summary>
     internal CommandStatus ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context) =>
-        _sequences.Find(release.Name) is not { } sequence ? CommandStatus.NotFound
-        : _sequences.IsRestoreFenceTableFullFor(release.Name) ? CommandStatus.SequenceQuotaExceeded
-        : sequence.Register is { } register ? ResumeAfterLastUsedNumbers(register, release.LastUsedNumbers, context)
+        _sequences.Find(release.SequenceName) is not { } sequence ? CommandStatus.NotFound
+        : _sequences.IsRestoreFenceTableFullFor(release.SequenceName) ? CommandStatus.SequenceQuotaExceeded
+        : sequence.NumberRegister is { } register
+            ? AdvancePeriodsAndReleaseFences(register, release.LastUsedNumbers, context)
         : CommandStatus.RegisterNotFound;
 
     /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without
     /// date and key.</summary>
     /// <remarks>Only the periods of these numbers are released. A closed period stays closed.</remarks>
-    internal CommandStatus ResumeAfterLastUsedNumbers(
+    internal CommandStatus AdvancePeriodsAndReleaseFences(
         Register register,
         IReadOnlyList<string> numbers,
         CommandContext context
@@ -442,7 +455,7 @@ public sealed partial class RegisterTable : IStateFeature
                 return CommandStatus.NumberNotFound;
             }
 
-            var periodStart = register.Row.PeriodRule.GetPeriodStart(date);
+            var periodStart = register.Row.PeriodRule.GetPeriodStartDate(date);
             lastUsedByPeriod[periodStart] =
                 lastUsedByPeriod.GetValueOrDefault(periodStart) is var previous && previous.Id > id
                     ? previous
@@ -457,11 +470,14 @@ public sealed partial class RegisterTable : IStateFeature
                 && period.IssuedNumbers.Count == 0
                 && period.Row.FirstRetainedId > period.Row.StartId
                     ? 0
-                    : Math.Max(0m, entry.Value.Id - (decimal)register.GetLastId(register.FindPeriod(entry.Key)))
+                    : Math.Max(0m, entry.Value.Id - (decimal)register.GetLastIssuedId(register.FindPeriod(entry.Key)))
         );
         var missingCount = (long)Math.Min(missing.Values.Sum(), int.MaxValue);
         var newPeriods = lastUsedByPeriod.Keys.Count(periodStart => register.FindPeriod(periodStart) is null);
-        var periods = new QuotaUsage(0, newPeriods * MemoryFootprint.ForPeriod(register.Row.RegisterName.Length).Bytes);
+        var periods = new QuotaUsage(
+            0,
+            newPeriods * MemoryFootprint.ForRegisterPeriod(register.Row.RegisterName.Length).MemoryBytes
+        );
         if (CheckQuota(MemoryFootprint.ForIssuedNumbers(missingCount, keyLength: 0).Plus(periods), context) is not null)
         {
             return CommandStatus.RegisterQuotaExceeded;
@@ -469,9 +485,9 @@ public sealed partial class RegisterTable : IStateFeature
 
         foreach (var (periodStart, (date, id)) in lastUsedByPeriod)
         {
-            var period = register.FindPeriod(periodStart) ?? register.OpenPeriod(periodStart, context);
+            var period = register.FindPeriod(periodStart) ?? register.CreatePeriod(periodStart, context);
             register.IssueNumbers(period, (int)missing[periodStart], date, context, timeMs: 0, key: default);
-            register.SkipToId(period, id);
+            register.SkipPastId(period, id);
             _sequences.RestoreFences.ReleasePeriod(register.Row.RegisterName, periodStart);
         }
 
@@ -486,10 +502,10 @@ public sealed partial class RegisterTable : IStateFeature
         var (first, last) = (result.FirstIdOrOffset, result.LastIdOrOffset);
         return
             result is { Status: CommandStatus.Ok, NumberTemplate: { } template }
-            && _sequences.Find(name)?.Register is { } register
+            && _sequences.Find(name)?.NumberRegister is { } register
             && register
-                .FindPeriod(register.Row.PeriodRule.GetPeriodStart(template.DocumentDate))
-                ?.VoidedNumbers.Exists(voidRow => voidRow.Id >= first && voidRow.Id <= last) == true
+                .FindPeriod(register.Row.PeriodRule.GetPeriodStartDate(template.DocumentDate))
+                ?.VoidedNumbers.Exists(voidRow => voidRow.NumberId >= first && voidRow.NumberId <= last) == true
             ? result with
             {
                 Status = CommandStatus.NumberVoided,

@@ -9,16 +9,16 @@ namespace Ordo.StateMachine;
 /// A release that has only a name states that nothing was issued after the latest backup. Neither that statement nor
 /// <see cref="SkipIdCount"/> lifts a fence that is <see cref="RestoreFenceState.Inherited"/>.
 /// </remarks>
-/// <param name="Name">The sequence, or an empty string for everything that the latest restore fenced.</param>
+/// <param name="SequenceName">The sequence, or an empty string for everything that the latest restore fenced.</param>
 /// <param name="LastUsedId">
 /// The last ID in use, or 0. The sequence continues above it, and is created if the backup does not know it.
 /// </param>
 /// <param name="SkipIdCount">
 /// The number of IDs to skip, or 0. It does not release registers, or sequences that the backup does not know.
 /// </param>
-public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long SkipIdCount = 0) : Command
+public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 0, long SkipIdCount = 0) : Command
 {
-    private const int MaxLastUsedNumbers = 1000;
+    private const int MaxLastUsedNumberCount = 1000;
 
     /// <summary>
     /// The last number in use, as it is printed, of each period of a register that is to be released.
@@ -26,7 +26,7 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
     public IReadOnlyList<string> LastUsedNumbers { get; init; } = [];
 
     /// <summary>
-    /// Releases only what the backup does not know: new sequence names if <see cref="Name"/> is empty, and otherwise
+    /// Releases only what the backup does not know: new sequence names if <see cref="SequenceName"/> is empty, and otherwise
     /// new periods of that register. Everything that the backup knows stays fenced.
     /// </summary>
     public bool AllowNewNamesOrPeriods { get; init; }
@@ -40,7 +40,7 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
         LastUsedNumbers.Count == 0 ? CommandKind.ReleaseFence : CommandKind.ReleaseRegisterFence;
 
     public override string? Validate() =>
-        (Name.Length == 0 ? null : SequenceName.Validate(Name))
+        (SequenceName.Length == 0 ? null : ResourceNameRules.Validate(SequenceName))
         ?? (
             AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
                 ? "allowNew cannot be combined with above or advance. Send separate requests."
@@ -49,7 +49,7 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
         ?? (
             IsSequenceNeverUsed
             && (
-                Name.Length == 0
+                SequenceName.Length == 0
                 || AllowNewNamesOrPeriods
                 || LastUsedId != 0
                 || SkipIdCount != 0
@@ -60,7 +60,7 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
         )
         ?? (LastUsedId < 0 || SkipIdCount < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
         ?? (
-            LastUsedId > 0 && (SkipIdCount > 0 || Name.Length == 0)
+            LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
                 ? "An id is for one sequence, and without a number of ids to leave out."
                 : null
         )
@@ -69,19 +69,19 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
             && (
                 LastUsedId > 0
                 || SkipIdCount > 0
-                || Name.Length == 0
-                || LastUsedNumbers.Count > MaxLastUsedNumbers
+                || SequenceName.Length == 0
+                || LastUsedNumbers.Count > MaxLastUsedNumberCount
                 || LastUsedNumbers.Any(static number =>
                     number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 )
             )
-                ? $"Printed numbers are for one sequence, at most {MaxLastUsedNumbers} of them, and without anything else."
+                ? $"Printed numbers are for one sequence, at most {MaxLastUsedNumberCount} of them, and without anything else."
                 : null
         );
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Name);
+        writer.WriteString(SequenceName);
         if (LastUsedNumbers.Count == 0)
         {
             writer.WriteVarUInt64((ulong)LastUsedId);
@@ -103,7 +103,7 @@ public sealed record ReleaseFenceCommand(string Name, long LastUsedId = 0, long 
     {
         var (name, numbers) = (reader.ReadString(), new List<string>());
         for (
-            var remaining = reader.ReadBoundedInt32(MaxLastUsedNumbers);
+            var remaining = reader.ReadBoundedVarInt32(MaxLastUsedNumberCount);
             remaining > 0 && !reader.HasFailed;
             remaining--
         )

@@ -22,8 +22,8 @@ public enum RestoreFenceState : byte
 /// <summary>
 /// The fence of one period, of one sequence, or of all sequence names that have no fence of their own.
 /// </summary>
-/// <param name="TargetName">The sequence, or an empty string for all other names.</param>
-/// <param name="PeriodStart">
+/// <param name="SequenceName">The sequence, or an empty string for all other names.</param>
+/// <param name="PeriodStartDate">
 /// The first day of a period. Null for a sequence without a register, and for all other periods of a register.
 /// </param>
 /// <param name="State">Whether numbers may be issued.</param>
@@ -31,8 +31,8 @@ public enum RestoreFenceState : byte
 /// The cluster time of the backup after which numbers are unknown, in Unix milliseconds. 0 once released.
 /// </param>
 public readonly record struct RestoreFence(
-    string TargetName,
-    DateOnly? PeriodStart,
+    string SequenceName,
+    DateOnly? PeriodStartDate,
     RestoreFenceState State,
     long BackupTimeMs
 ) : IStateRecord
@@ -42,10 +42,10 @@ public readonly record struct RestoreFence(
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.Fence);
-        writer.WriteString(TargetName);
-        writer.WriteBool(PeriodStart.HasValue);
-        writer.WriteVarUInt64((ulong)PeriodStart.GetValueOrDefault().DayNumber);
+        writer.WriteByte((byte)RecordKind.RestoreFence);
+        writer.WriteString(SequenceName);
+        writer.WriteBool(PeriodStartDate.HasValue);
+        writer.WriteVarUInt64((ulong)PeriodStartDate.GetValueOrDefault().DayNumber);
         writer.WriteByte((byte)State);
         writer.WriteVarUInt64((ulong)BackupTimeMs);
     }
@@ -61,12 +61,12 @@ public readonly record struct RestoreFence(
             (RestoreFenceState)reader.ReadByte(),
             (long)reader.ReadVarUInt64()
         );
-        var isValidScope = name.Length == 0 ? !hasPeriod : SequenceName.Validate(name) is null;
+        var isValidScope = name.Length == 0 ? !hasPeriod : ResourceNameRules.Validate(name) is null;
         if (
             !isValidScope
             || (!hasPeriod && day != default)
             || fence.State > RestoreFenceState.Inherited
-            || fence.BackupTimeMs is < 0 or > CommandCodec.MaxTimeMs
+            || fence.BackupTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs
         )
         {
             reader.MarkFailed();
@@ -78,7 +78,7 @@ public readonly record struct RestoreFence(
     /// <summary>The order of fences in a snapshot: by name, and within a name by period.</summary>
     internal static int Compare(RestoreFence x, RestoreFence y)
     {
-        var byName = string.CompareOrdinal(x.TargetName, y.TargetName);
-        return byName != 0 ? byName : Nullable.Compare(x.PeriodStart, y.PeriodStart);
+        var byName = string.CompareOrdinal(x.SequenceName, y.SequenceName);
+        return byName != 0 ? byName : Nullable.Compare(x.PeriodStartDate, y.PeriodStartDate);
     }
 }

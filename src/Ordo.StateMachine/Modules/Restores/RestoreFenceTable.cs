@@ -14,7 +14,7 @@ namespace Ordo.StateMachine;
 /// <para>A released entry is stored only as an exception to an active fence on the next level. The table is thus empty
 /// in a cluster that was never restored, and becomes empty again when everything is released.</para>
 /// </remarks>
-internal sealed class RestoreFenceTable(ContentHash contentHash)
+internal sealed class RestoreFenceTable(IncrementalStateHash contentHash)
 {
     private const string DefaultFenceName = "";
 
@@ -28,13 +28,13 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
     public int SequenceNameCount => _fencesBySequenceName.Count;
 
     /// <summary>All entries, in no particular order.</summary>
-    public IEnumerable<RestoreFence> All =>
+    public IEnumerable<RestoreFence> AllFences =>
         _fencesBySequenceName.Values.Concat(_periodFences.Values.SelectMany(periods => periods.Values));
 
     /// <summary>
     /// Returns the entry that decides for a sequence or a period. Without one, the result is released.
     /// </summary>
-    public RestoreFence Find(string name, DateOnly? period = null)
+    public RestoreFence FindEffectiveFence(string name, DateOnly? period = null)
     {
         if (
             period is { } periodStart
@@ -55,11 +55,11 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
 
     /// <summary>Whether a sequence or any of its periods has an inherited fence.</summary>
     public bool HasInheritedFence(string name) =>
-        GetPeriodFences(name).Append(Find(name)).Any(fence => fence.State == RestoreFenceState.Inherited);
+        GetPeriodFences(name).Append(FindEffectiveFence(name)).Any(fence => fence.State == RestoreFenceState.Inherited);
 
     /// <summary>Fences a name until its last number is stated.</summary>
     public void FenceUntilLastNumberIsKnown(string name, long backupTimeMs) =>
-        Put(new RestoreFence(name, PeriodStart: null, RestoreFenceState.Inherited, backupTimeMs));
+        AddOrReplaceFence(new RestoreFence(name, PeriodStartDate: null, RestoreFenceState.Inherited, backupTimeMs));
 
     /// <summary>Fences everything, as a restore does.</summary>
     /// <param name="knownScopes">The sequence names and periods that the backup knows.</param>
@@ -68,59 +68,59 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
     {
         // The list is complete before the first change, because each entry depends on the levels above it.
         var fences = knownScopes
-            .Concat(All.Select(fence => (Name: fence.TargetName, Period: fence.PeriodStart)))
+            .Concat(AllFences.Select(fence => (Name: fence.SequenceName, Period: fence.PeriodStartDate)))
             .Append((Name: DefaultFenceName, Period: null))
             .Select(scope =>
-                Find(scope.Name, scope.Period) is { IsActive: true } earlier
+                FindEffectiveFence(scope.Name, scope.Period) is { IsActive: true } earlier
                     ? new RestoreFence(scope.Name, scope.Period, RestoreFenceState.Inherited, earlier.BackupTimeMs)
                     : new RestoreFence(scope.Name, scope.Period, RestoreFenceState.Fenced, backupTimeMs)
             )
             .ToList();
-        fences.ForEach(Put);
+        fences.ForEach(AddOrReplaceFence);
     }
 
     /// <summary>Releases one period. The other periods of its register stay as they are.</summary>
     public void ReleasePeriod(string name, DateOnly period)
     {
-        if (Find(name) is { IsActive: true } nameFence)
+        if (FindEffectiveFence(name) is { IsActive: true } nameFence)
         {
             // The register is now known to have been in use, so allowing new names must no longer release it.
-            Put(nameFence with { TargetName = name });
+            AddOrReplaceFence(nameFence with { SequenceName = name });
         }
 
-        Release(name, period);
+        ReleaseFence(name, period);
     }
 
     /// <summary>Releases a sequence and all of its periods.</summary>
     public void ReleaseSequence(string name)
     {
         GetPeriodFences(name).ForEach(Remove);
-        Release(name, period: null);
+        ReleaseFence(name, period: null);
     }
 
     /// <summary>Releases the periods of a register that have no entry.</summary>
     public void AllowNewPeriods(string name)
     {
-        Release(name, period: null);
-        RemoveRedundant(GetPeriodFences(name));
+        ReleaseFence(name, period: null);
+        RemoveRedundantReleasedFences(GetPeriodFences(name));
     }
 
     /// <summary>Releases the names that have no entry.</summary>
     public void AllowNewSequenceNames()
     {
-        Release(DefaultFenceName, period: null);
-        RemoveRedundant([.. All]);
+        ReleaseFence(DefaultFenceName, period: null);
+        RemoveRedundantReleasedFences([.. AllFences]);
     }
 
     /// <summary>Releases everything that the latest restore fenced. Inherited fences stay.</summary>
     public void ReleaseFencesOfLatestRestore()
     {
-        foreach (var fence in All.Where(fence => fence.State == RestoreFenceState.Fenced).ToList())
+        foreach (var fence in AllFences.Where(fence => fence.State == RestoreFenceState.Fenced).ToList())
         {
-            Put(fence with { State = RestoreFenceState.Released, BackupTimeMs = 0 });
+            AddOrReplaceFence(fence with { State = RestoreFenceState.Released, BackupTimeMs = 0 });
         }
 
-        RemoveRedundant([.. All]);
+        RemoveRedundantReleasedFences([.. AllFences]);
     }
 
     /// <summary>Keeps a name fenced when its sequence is removed while any part of it is fenced.</summary>
@@ -133,14 +133,14 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
             return;
         }
 
-        var active = periods.Append(Find(name)).Where(fence => fence.IsActive).ToList();
+        var active = periods.Append(FindEffectiveFence(name)).Where(fence => fence.IsActive).ToList();
         periods.ForEach(Remove);
         if (active.Count > 0)
         {
-            Put(
+            AddOrReplaceFence(
                 new RestoreFence(
                     name,
-                    PeriodStart: null,
+                    PeriodStartDate: null,
                     active.Max(fence => fence.State),
                     active.Min(fence => fence.BackupTimeMs)
                 )
@@ -148,7 +148,7 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
         }
     }
 
-    public ISnapshotSection? CaptureSnapshot() => IsEmpty ? null : new RestoreFencesSnapshotSection([.. All]);
+    public ISnapshotSection? CaptureSnapshot() => IsEmpty ? null : new RestoreFencesSnapshotSection([.. AllFences]);
 
     /// <summary>Loads an entry from a snapshot. Returns false if it is malformed or out of order.</summary>
     public bool TryLoadSnapshotRecord(ref ByteReader fields)
@@ -160,26 +160,26 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
         }
 
         _lastLoadedFence = fence;
-        Put(fence);
+        AddOrReplaceFence(fence);
         return true;
     }
 
     private List<RestoreFence> GetPeriodFences(string name) =>
         _periodFences.TryGetValue(name, out var periods) ? [.. periods.Values] : [];
 
-    private void Release(string name, DateOnly? period)
+    private void ReleaseFence(string name, DateOnly? period)
     {
         var released = new RestoreFence(name, period, RestoreFenceState.Released, BackupTimeMs: 0);
-        Put(released);
-        RemoveRedundant([released]);
+        AddOrReplaceFence(released);
+        RemoveRedundantReleasedFences([released]);
     }
 
     /// <summary>Removes released entries whose next level is released, too. No decision changes.</summary>
-    private void RemoveRedundant(List<RestoreFence> candidates)
+    private void RemoveRedundantReleasedFences(List<RestoreFence> candidates)
     {
         foreach (var fence in candidates)
         {
-            var nextLevel = Find(fence.PeriodStart is null ? DefaultFenceName : fence.TargetName);
+            var nextLevel = FindEffectiveFence(fence.PeriodStartDate is null ? DefaultFenceName : fence.SequenceName);
             if (!fence.IsActive && !nextLevel.IsActive)
             {
                 Remove(fence);
@@ -187,19 +187,19 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
         }
     }
 
-    private void Put(RestoreFence fence)
+    private void AddOrReplaceFence(RestoreFence fence)
     {
         Remove(fence);
         contentHash.Add(fence);
-        if (fence.PeriodStart is not { } periodStart)
+        if (fence.PeriodStartDate is not { } periodStart)
         {
-            _fencesBySequenceName.Add(fence.TargetName, fence);
+            _fencesBySequenceName.Add(fence.SequenceName, fence);
             return;
         }
 
-        if (!_periodFences.TryGetValue(fence.TargetName, out var periods))
+        if (!_periodFences.TryGetValue(fence.SequenceName, out var periods))
         {
-            _periodFences[fence.TargetName] = periods = [];
+            _periodFences[fence.SequenceName] = periods = [];
         }
 
         periods.Add(periodStart, fence);
@@ -208,28 +208,29 @@ internal sealed class RestoreFenceTable(ContentHash contentHash)
     /// <summary>Removes the entry with the name and period of <paramref name="scope"/>, if there is one.</summary>
     private void Remove(RestoreFence scope)
     {
-        if (scope.PeriodStart is not { } periodStart)
+        if (scope.PeriodStartDate is not { } periodStart)
         {
-            if (_fencesBySequenceName.Remove(scope.TargetName, out var removed))
+            if (_fencesBySequenceName.Remove(scope.SequenceName, out var removed))
             {
                 contentHash.Remove(removed);
             }
         }
         else if (
-            _periodFences.TryGetValue(scope.TargetName, out var periods) && periods.Remove(periodStart, out var removed)
+            _periodFences.TryGetValue(scope.SequenceName, out var periods)
+            && periods.Remove(periodStart, out var removed)
         )
         {
             contentHash.Remove(removed);
             if (periods.Count == 0)
             {
-                _periodFences.Remove(scope.TargetName);
+                _periodFences.Remove(scope.SequenceName);
             }
         }
     }
 
     private sealed class RestoreFencesSnapshotSection(RestoreFence[] fences) : ISnapshotSection
     {
-        public RecordKind Kind => RecordKind.Fence;
+        public RecordKind FirstRecordKind => RecordKind.RestoreFence;
 
         public void WriteTo(StateSnapshotWriter writer)
         {

@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// </summary>
 internal ref struct SequenceCommandFields
 {
-    public ReadOnlySpan<byte> Name { get; private set; }
+    public ReadOnlySpan<byte> SequenceNameBytes { get; private set; }
 
     public int IdCount { get; private set; }
 
@@ -18,9 +18,9 @@ internal ref struct SequenceCommandFields
     /// <summary>The key; empty when there is none.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
 
-    public long Start { get; private set; }
+    public long StartId { get; private set; }
 
-    public long Step { get; private set; }
+    public long IdIncrement { get; private set; }
 
     /// <summary>How long keys are kept, in milliseconds; 0 when the command does not say.</summary>
     public long IdempotencyKeyRetentionMs { get; private set; }
@@ -63,37 +63,41 @@ internal ref struct SequenceCommandFields
         kind switch
         {
             CommandKind.NextIds => new NextIdsCommand(
-                Encoding.ASCII.GetString(Name),
+                Encoding.ASCII.GetString(SequenceNameBytes),
                 IdCount,
                 CreateIfMissing,
                 IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
             ),
             CommandKind.CreateSequence => new CreateSequenceCommand(
-                Encoding.ASCII.GetString(Name),
-                Start,
-                Step,
+                Encoding.ASCII.GetString(SequenceNameBytes),
+                StartId,
+                IdIncrement,
                 IdempotencyKeyRetentionMs == 0 ? null : IdempotencyKeyRetentionMs
             ),
-            CommandKind.RemoveSequence => new RemoveSequenceCommand(Encoding.ASCII.GetString(Name)),
-            CommandKind.ReleaseFence => new ReleaseFenceCommand(Encoding.ASCII.GetString(Name), LastUsedId, SkipIdCount)
+            CommandKind.RemoveSequence => new RemoveSequenceCommand(Encoding.ASCII.GetString(SequenceNameBytes)),
+            CommandKind.ReleaseFence => new ReleaseFenceCommand(
+                Encoding.ASCII.GetString(SequenceNameBytes),
+                LastUsedId,
+                SkipIdCount
+            )
             {
                 AllowNewNamesOrPeriods = AllowNewNamesOrPeriods,
                 IsSequenceNeverUsed = IsSequenceNeverUsed,
             },
-            _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(Name), IdempotencyKeyRetentionMs),
+            _ => new SetKeyRetentionCommand(Encoding.ASCII.GetString(SequenceNameBytes), IdempotencyKeyRetentionMs),
         };
 
     private static SequenceCommandFields ReadNextIds(scoped ref ByteReader reader)
     {
         var request = new SequenceCommandFields
         {
-            Name = reader.ReadLengthPrefixedBytes(),
-            IdCount = reader.ReadBoundedInt32(SequenceRules.MaxIdsPerCommand),
+            SequenceNameBytes = reader.ReadLengthPrefixedBytes(),
+            IdCount = reader.ReadBoundedVarInt32(SequenceRules.MaxIdsPerCommand),
             CreateIfMissing = reader.ReadBool(),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
         if (
-            !SequenceName.IsValid(request.Name)
+            !ResourceNameRules.IsValid(request.SequenceNameBytes)
             || request.IdCount == 0
             || !(request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey))
         )
@@ -108,19 +112,19 @@ internal ref struct SequenceCommandFields
     {
         var request = new SequenceCommandFields
         {
-            Name = reader.ReadLengthPrefixedBytes(),
-            Start = (long)reader.ReadVarUInt64(),
-            Step = (long)reader.ReadVarUInt64(),
+            SequenceNameBytes = reader.ReadLengthPrefixedBytes(),
+            StartId = (long)reader.ReadVarUInt64(),
+            IdIncrement = (long)reader.ReadVarUInt64(),
             IdempotencyKeyRetentionMs = (long)reader.ReadVarUInt64(),
         };
-        var error = SequenceRules.ValidateStart(request.Start)
-            ?? SequenceRules.ValidateStep(request.Step)
+        var error = SequenceRules.ValidateStartId(request.StartId)
+            ?? SequenceRules.ValidateStep(request.IdIncrement)
             ?? (
                 request.IdempotencyKeyRetentionMs == 0
                     ? null
                     : IdempotencyKeyRules.ValidateRetention(request.IdempotencyKeyRetentionMs)
             );
-        if (error is not null || !SequenceName.IsValid(request.Name))
+        if (error is not null || !ResourceNameRules.IsValid(request.SequenceNameBytes))
         {
             reader.MarkFailed();
         }
@@ -130,8 +134,8 @@ internal ref struct SequenceCommandFields
 
     private static SequenceCommandFields ReadRemoveSequence(scoped ref ByteReader reader)
     {
-        var request = new SequenceCommandFields { Name = reader.ReadLengthPrefixedBytes() };
-        if (!SequenceName.IsValid(request.Name))
+        var request = new SequenceCommandFields { SequenceNameBytes = reader.ReadLengthPrefixedBytes() };
+        if (!ResourceNameRules.IsValid(request.SequenceNameBytes))
         {
             reader.MarkFailed();
         }
@@ -143,7 +147,7 @@ internal ref struct SequenceCommandFields
     {
         var request = new SequenceCommandFields
         {
-            Name = reader.ReadLengthPrefixedBytes(),
+            SequenceNameBytes = reader.ReadLengthPrefixedBytes(),
             LastUsedId = (long)reader.ReadVarUInt64(),
             SkipIdCount = (long)reader.ReadVarUInt64(),
             AllowNewNamesOrPeriods = reader.ReadBool(),
@@ -153,10 +157,10 @@ internal ref struct SequenceCommandFields
             request.LastUsedId < 0
             || request.SkipIdCount < 0
             || (request.AllowNewNamesOrPeriods && (request.LastUsedId > 0 || request.SkipIdCount > 0))
-            || (request.IsSequenceNeverUsed && (request.Name.IsEmpty || request.AllowNewNamesOrPeriods))
+            || (request.IsSequenceNeverUsed && (request.SequenceNameBytes.IsEmpty || request.AllowNewNamesOrPeriods))
             || (request.IsSequenceNeverUsed && (request.LastUsedId > 0 || request.SkipIdCount > 0))
-            || (request.LastUsedId > 0 && (request.SkipIdCount > 0 || request.Name.IsEmpty))
-            || !(request.Name.IsEmpty || SequenceName.IsValid(request.Name))
+            || (request.LastUsedId > 0 && (request.SkipIdCount > 0 || request.SequenceNameBytes.IsEmpty))
+            || !(request.SequenceNameBytes.IsEmpty || ResourceNameRules.IsValid(request.SequenceNameBytes))
         )
         {
             reader.MarkFailed();
@@ -169,11 +173,11 @@ internal ref struct SequenceCommandFields
     {
         var request = new SequenceCommandFields
         {
-            Name = reader.ReadLengthPrefixedBytes(),
+            SequenceNameBytes = reader.ReadLengthPrefixedBytes(),
             IdempotencyKeyRetentionMs = (long)reader.ReadVarUInt64(),
         };
         if (
-            !SequenceName.IsValid(request.Name)
+            !ResourceNameRules.IsValid(request.SequenceNameBytes)
             || IdempotencyKeyRules.ValidateRetention(request.IdempotencyKeyRetentionMs) is not null
         )
         {

@@ -15,8 +15,8 @@ public sealed record NextIdsCommand(
     internal override CommandKind Kind => CommandKind.NextIds;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name)
-        ?? SequenceRules.ValidateCount(Count)
+        ResourceNameRules.Validate(Name)
+        ?? SequenceRules.ValidateIdCount(Count)
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
     internal override void WriteFields(ByteWriter writer)
@@ -33,7 +33,7 @@ public sealed record NextIdsCommand(
 /// </summary>
 public sealed record CreateSequenceCommand(
     string Name,
-    long Start = 1,
+    long StartId = 1,
     long Step = 1,
     long? IdempotencyKeyRetentionMs = null
 ) : Command
@@ -41,15 +41,15 @@ public sealed record CreateSequenceCommand(
     internal override CommandKind Kind => CommandKind.CreateSequence;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name)
-        ?? SequenceRules.ValidateStart(Start)
+        ResourceNameRules.Validate(Name)
+        ?? SequenceRules.ValidateStartId(StartId)
         ?? SequenceRules.ValidateStep(Step)
         ?? (IdempotencyKeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null);
 
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteString(Name);
-        writer.WriteVarUInt64((ulong)Start);
+        writer.WriteVarUInt64((ulong)StartId);
         writer.WriteVarUInt64((ulong)Step);
         writer.WriteVarUInt64((ulong)(IdempotencyKeyRetentionMs ?? 0));
     }
@@ -63,7 +63,7 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
     internal override CommandKind Kind => CommandKind.SetKeyRetention;
 
     public override string? Validate() =>
-        SequenceName.Validate(Name) ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs);
+        ResourceNameRules.Validate(Name) ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs);
 
     internal override void WriteFields(ByteWriter writer)
     {
@@ -79,7 +79,7 @@ public sealed record RemoveSequenceCommand(string Name) : Command
 {
     internal override CommandKind Kind => CommandKind.RemoveSequence;
 
-    public override string? Validate() => SequenceName.Validate(Name);
+    public override string? Validate() => ResourceNameRules.Validate(Name);
 
     internal override void WriteFields(ByteWriter writer) => writer.WriteString(Name);
 }

@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 /// <summary>One sequence. Before its first id is given, the last one is start − step.</summary>
 public readonly record struct SequenceState(
     string Name,
-    long Start,
+    long StartId,
     long Step,
     long LastId,
     long IdempotencyKeyRetentionMs
@@ -64,7 +64,7 @@ public readonly record struct SequenceState(
         writer.WriteByte((byte)RecordKind.Sequence);
         writer.WriteByte((byte)Name.Length);
         Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
-        writer.WriteUInt64((ulong)Start);
+        writer.WriteUInt64((ulong)StartId);
         writer.WriteUInt64((ulong)Step);
         writer.WriteUInt64((ulong)LastId);
         writer.WriteUInt64((ulong)IdempotencyKeyRetentionMs);
@@ -86,7 +86,7 @@ public readonly record struct SequenceState(
             OwnerUserId = reader.ReadVarUInt64(),
             RefenceOnRemovalBackupTimeMs = (long)reader.ReadVarUInt64(),
         };
-        if (!SequenceName.IsValid(name) || !row.IsValid)
+        if (!ResourceNameRules.IsValid(name) || !row.IsValid)
         {
             reader.MarkFailed();
         }
@@ -96,12 +96,12 @@ public readonly record struct SequenceState(
 
     private bool IsValid =>
         (
-            SequenceRules.ValidateStart(Start)
+            SequenceRules.ValidateStartId(StartId)
             ?? SequenceRules.ValidateStep(Step)
             ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs)
         )
             is null
-        && RefenceOnRemovalBackupTimeMs is >= 0 and <= CommandCodec.MaxTimeMs
-        && LastId >= Start - Step
-        && (ulong)(LastId - (Start - Step)) % (ulong)Step == 0;
+        && RefenceOnRemovalBackupTimeMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
+        && LastId >= StartId - Step
+        && (ulong)(LastId - (StartId - Step)) % (ulong)Step == 0;
 }

@@ -14,7 +14,7 @@ public sealed partial class SequenceTable
     public IReadOnlyList<RestoreFence> ListActiveRestoreFences() =>
         [
             .. RestoreFences
-                .All.Where(fence => fence.IsActive)
+                .AllFences.Where(fence => fence.IsActive)
                 .Order(Comparer<RestoreFence>.Create(RestoreFence.Compare)),
         ];
 
@@ -27,12 +27,12 @@ public sealed partial class SequenceTable
             knownScopes.Add((name, null));
         }
 
-        foreach (var sequence in _byName.All)
+        foreach (var sequence in _byName.Values)
         {
             knownScopes.Add((sequence.Row.Name, null));
-            foreach (var period in sequence.Register?.Periods ?? [])
+            foreach (var period in sequence.NumberRegister?.Periods ?? [])
             {
-                knownScopes.Add((sequence.Row.Name, period.Row.PeriodStart));
+                knownScopes.Add((sequence.Row.Name, period.Row.PeriodStartDate));
             }
         }
 
@@ -42,32 +42,32 @@ public sealed partial class SequenceTable
     /// <summary>Executes a release that has no printed numbers. A rejected release changes nothing.</summary>
     internal CommandStatus ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context)
     {
-        if (release.Name.Length == 0)
+        if (release.SequenceName.Length == 0)
         {
-            return ReleaseAllRestoreFences(release);
+            return ReleaseRestoreFencesClusterWide(release);
         }
 
-        if (release.IsSequenceNeverUsed && HasIssuedNumbers(release.Name))
+        if (release.IsSequenceNeverUsed && HasIssuedNumbers(release.SequenceName))
         {
             return CommandStatus.ConfigurationMismatch;
         }
 
         var coversOnlyLatestRestore =
             release is { LastUsedId: 0, AllowNewNamesOrPeriods: false, IsSequenceNeverUsed: false };
-        if (coversOnlyLatestRestore && RestoreFences.HasInheritedFence(release.Name))
+        if (coversOnlyLatestRestore && RestoreFences.HasInheritedFence(release.SequenceName))
         {
             return CommandStatus.FencedAfterRestore;
         }
 
-        if (IsRestoreFenceTableFullFor(release.Name))
+        if (IsRestoreFenceTableFullFor(release.SequenceName))
         {
             return CommandStatus.SequenceQuotaExceeded;
         }
 
-        return Find(release.Name) switch
+        return Find(release.SequenceName) switch
         {
             null => ReleaseRestoreFenceOfMissingSequence(release, context),
-            { Register: { } register } => ReleaseRestoreFenceOfRegister(register, release, context),
+            { NumberRegister: { } register } => ReleaseRestoreFenceOfRegister(register, release, context),
             var sequence => ReleaseRestoreFenceOfPlainSequence(sequence, release),
         };
     }
@@ -78,7 +78,7 @@ public sealed partial class SequenceTable
     /// space for a full backup and as many names again. Allowing new names removes the released entries.
     /// </remarks>
     internal bool IsRestoreFenceTableFullFor(string name) =>
-        RestoreFences.Find(name).IsActive
+        RestoreFences.FindEffectiveFence(name).IsActive
         && !RestoreFences.ContainsSequenceName(name)
         && RestoreFences.SequenceNameCount > 2 * _limits.MaxSequences;
 
@@ -87,11 +87,13 @@ public sealed partial class SequenceTable
         Find(name) switch
         {
             null => _tombstones.TryFind(name, out var tombstone) && tombstone.NextId > 1,
-            { Register: { } register } => register.Periods.Any(period => period.Row.LastId >= period.Row.StartId),
-            var sequence => sequence.Row.LastId >= sequence.Row.Start,
+            { NumberRegister: { } register } => register.Periods.Any(period =>
+                period.Row.LastIssuedId >= period.Row.StartId
+            ),
+            var sequence => sequence.Row.LastId >= sequence.Row.StartId,
         };
 
-    private CommandStatus ReleaseAllRestoreFences(ReleaseFenceCommand release)
+    private CommandStatus ReleaseRestoreFencesClusterWide(ReleaseFenceCommand release)
     {
         if (release.AllowNewNamesOrPeriods)
         {
@@ -107,10 +109,10 @@ public sealed partial class SequenceTable
 
         // Skipping IDs helps only where the backup says from which ID to skip.
         var sequences = _byName
-            .All.Where(sequence =>
-                sequence.Register is null
+            .Values.Where(sequence =>
+                sequence.NumberRegister is null
                 && RestoreFences.ContainsSequenceName(sequence.Row.Name)
-                && RestoreFences.Find(sequence.Row.Name).State == RestoreFenceState.Fenced
+                && RestoreFences.FindEffectiveFence(sequence.Row.Name).State == RestoreFenceState.Fenced
             )
             .ToList();
         if (!sequences.TrueForAll(sequence => sequence.Row.TrySkipIds(release.SkipIdCount, out _)))
@@ -130,7 +132,7 @@ public sealed partial class SequenceTable
         }
 
         // A repeated release must not skip IDs again. A last ID still counts, because the first may have been too low.
-        if (release.LastUsedId == 0 && !RestoreFences.Find(sequence.Row.Name).IsActive)
+        if (release.LastUsedId == 0 && !RestoreFences.FindEffectiveFence(sequence.Row.Name).IsActive)
         {
             return CommandStatus.Ok;
         }
@@ -145,7 +147,7 @@ public sealed partial class SequenceTable
             return CommandStatus.SequenceExhausted;
         }
 
-        _contentHash.Replace(ref sequence.Row, next);
+        _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, next);
         RestoreFences.ReleaseSequence(row.Name);
         return CommandStatus.Ok;
     }
@@ -159,7 +161,7 @@ public sealed partial class SequenceTable
         if (release.LastUsedId > 0)
         {
             // A printed number may consist of digits only.
-            return Registers.ResumeAfterLastUsedNumbers(
+            return Registers.AdvancePeriodsAndReleaseFences(
                 register,
                 [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
                 context
@@ -173,11 +175,11 @@ public sealed partial class SequenceTable
 
         if (release.AllowNewNamesOrPeriods)
         {
-            RestoreFences.AllowNewPeriods(release.Name);
+            RestoreFences.AllowNewPeriods(release.SequenceName);
         }
         else
         {
-            RestoreFences.ReleaseSequence(release.Name);
+            RestoreFences.ReleaseSequence(release.SequenceName);
         }
 
         return CommandStatus.Ok;
@@ -186,7 +188,7 @@ public sealed partial class SequenceTable
     /// <summary>Releases a name that has no sequence: the backup does not know it, or knows it as removed.</summary>
     private CommandStatus ReleaseRestoreFenceOfMissingSequence(ReleaseFenceCommand release, CommandContext context)
     {
-        var name = release.Name;
+        var name = release.SequenceName;
         if (release.AllowNewNamesOrPeriods || release.SkipIdCount > 0)
         {
             return CommandStatus.NotFound;
@@ -218,10 +220,10 @@ public sealed partial class SequenceTable
 
             // It gets the settings of a sequence that its first request created.
             var sequence = Create(name, start: 1, step: 1, IdempotencyKeyRules.DefaultRetentionMs, context, out _);
-            var assumedSettingsBackupMs = RestoreFences.Find(name) is { IsActive: true } fence
+            var assumedSettingsBackupMs = RestoreFences.FindEffectiveFence(name) is { IsActive: true } fence
                 ? Math.Max(fence.BackupTimeMs, 1)
                 : 0;
-            _contentHash.Replace(
+            _contentHash.ReplaceRecordAndUpdateHash(
                 ref sequence.Row,
                 sequence.Row with
                 {

@@ -8,18 +8,23 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>All sequences, and what each command does to them.</summary>
-public sealed partial class SequenceTable : IStateFeature
+public sealed partial class SequenceTable : IStateMachineModule
 {
-    private readonly NameIndex<Sequence> _byName = new();
+    private readonly SortedNameMap<Sequence> _byName = new();
     private readonly ByteWriter _scratch = new();
-    private readonly ContentHash _contentHash;
+    private readonly IncrementalStateHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys;
     private readonly SequenceTombstones _tombstones = new();
     private Sequence? _lastLoadedSequence;
 
-    internal SequenceTable(ContentHash contentHash, StateLimits limits, QuotaTable quotas, IdempotencyKeyStore keys) =>
+    internal SequenceTable(
+        IncrementalStateHash contentHash,
+        StateLimits limits,
+        QuotaTable quotas,
+        IdempotencyKeyStore keys
+    ) =>
         (_contentHash, _limits, _quotas, _idempotencyKeys, RestoreFences) = (
             contentHash,
             limits,
@@ -32,9 +37,9 @@ public sealed partial class SequenceTable : IStateFeature
 
     internal RegisterTable Registers { get; set; } = null!; // Which knows this table, too.
 
-    void IStateFeature.RemoveExpired(long timeMs) { }
+    void IStateMachineModule.RemoveExpired(long timeMs) { }
 
-    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var request = SequenceCommandFields.Read(command.Kind, ref fields);
@@ -55,23 +60,23 @@ public sealed partial class SequenceTable : IStateFeature
     /// </summary>
     private CommandResult AllocateIds(in SequenceCommandFields request, CommandContext context)
     {
-        var sequence = _byName.Find(request.Name);
+        var sequence = _byName.Find(request.SequenceNameBytes);
         var hasKey = !request.IdempotencyKey.IsEmpty;
         if (
             hasKey
-            && sequence is { Register: null, IdempotencyKeys: { } keys }
+            && sequence is { NumberRegister: null, IdempotencyKeys: { } keys }
             && keys.TryFind(request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return ReplayResultOrRejectKeyReuse(sequence.Row, keyRecord, request);
         }
 
-        if (sequence?.Register is not null)
+        if (sequence?.NumberRegister is not null)
         {
             return CommandResult.FromStatus(CommandStatus.DateRequired);
         }
 
-        if (!CanIssueIds(request.Name, sequence, request.CreateIfMissing, out var rejection))
+        if (!CanIssueIds(request.SequenceNameBytes, sequence, request.CreateIfMissing, out var rejection))
         {
             return rejection;
         }
@@ -81,13 +86,13 @@ public sealed partial class SequenceTable : IStateFeature
             return keyRejection;
         }
 
-        if (sequence is null && CheckQuota(request.Name.Length, context) is { } sequenceRejection)
+        if (sequence is null && CheckQuota(request.SequenceNameBytes.Length, context) is { } sequenceRejection)
         {
             return sequenceRejection;
         }
 
         sequence ??= Create(
-            Encoding.ASCII.GetString(request.Name),
+            Encoding.ASCII.GetString(request.SequenceNameBytes),
             1,
             1,
             IdempotencyKeyRules.DefaultRetentionMs,
@@ -100,7 +105,7 @@ public sealed partial class SequenceTable : IStateFeature
         }
 
         var first = sequence.Row.LastId + advanced.Step;
-        _contentHash.Replace(ref sequence.Row, advanced);
+        _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, advanced);
         var expiresAtMs = hasKey
             ? StoreIdempotencyKey(
                 sequence,
@@ -139,7 +144,8 @@ public sealed partial class SequenceTable : IStateFeature
         }
         else if (
             !RestoreFences.IsEmpty
-            && RestoreFences.Find(sequence?.Row.Name ?? Encoding.ASCII.GetString(name)) is { IsActive: true } fence
+            && RestoreFences.FindEffectiveFence(sequence?.Row.Name ?? Encoding.ASCII.GetString(name))
+                is { IsActive: true } fence
         )
         {
             rejection = CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
@@ -166,25 +172,28 @@ public sealed partial class SequenceTable : IStateFeature
             request.IdempotencyKeyRetentionMs == 0
                 ? IdempotencyKeyRules.DefaultRetentionMs
                 : request.IdempotencyKeyRetentionMs;
-        if (_byName.Find(request.Name) is { } sequence)
+        if (_byName.Find(request.SequenceNameBytes) is { } sequence)
         {
             var row = sequence.Row;
             var retentionMatches =
                 row.IdempotencyKeyRetentionMs == retentionMs || request.IdempotencyKeyRetentionMs == 0;
             var isSame =
-                row.Start == request.Start && row.Step == request.Step && retentionMatches && sequence.Register is null;
-            return CreateSettingsResult(
+                row.StartId == request.StartId
+                && row.Step == request.IdIncrement
+                && retentionMatches
+                && sequence.NumberRegister is null;
+            return CreateResultWithSequenceSettings(
                 isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
-                sequence.EffectiveState
+                sequence.RowWithEffectiveLastId
             ) with
             {
                 AlreadyExisted = true,
-                NumberTemplate = sequence.Register?.GetNumberTemplate(PeriodRule.MinDate),
+                NumberTemplate = sequence.NumberRegister?.GetNumberTemplate(PeriodRule.MinDocumentDate),
             };
         }
 
-        var name = Encoding.ASCII.GetString(request.Name);
-        if (!context.IsAdminOf(name))
+        var name = Encoding.ASCII.GetString(request.SequenceNameBytes);
+        if (!context.HasAdminPermissionOn(name))
         {
             return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
@@ -197,14 +206,14 @@ public sealed partial class SequenceTable : IStateFeature
         // This sequence does not continue where the backup ended, so skipping IDs must not release its name.
         if (
             RestoreFences.ContainsSequenceName(name)
-            && RestoreFences.Find(name) is { State: RestoreFenceState.Fenced } fence
+            && RestoreFences.FindEffectiveFence(name) is { State: RestoreFenceState.Fenced } fence
         )
         {
             RestoreFences.FenceUntilLastNumberIsKnown(name, fence.BackupTimeMs);
         }
 
-        var added = Create(name, request.Start, request.Step, retentionMs, context, out var removedNextId);
-        return CreateSettingsResult(CommandStatus.Ok, added.Row) with { FirstIdOrOffset = removedNextId };
+        var added = Create(name, request.StartId, request.IdIncrement, retentionMs, context, out var removedNextId);
+        return CreateResultWithSequenceSettings(CommandStatus.Ok, added.Row) with { FirstIdOrOffset = removedNextId };
     }
 
     /// <summary>Returns the result that rejects a command, or null if another sequence fits the quota.</summary>
@@ -236,30 +245,30 @@ public sealed partial class SequenceTable : IStateFeature
 
     private CommandResult SetIdempotencyKeyRetention(in SequenceCommandFields request)
     {
-        if (_byName.Find(request.Name) is not { } sequence)
+        if (_byName.Find(request.SequenceNameBytes) is not { } sequence)
         {
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        _contentHash.Replace(
+        _contentHash.ReplaceRecordAndUpdateHash(
             ref sequence.Row,
             sequence.Row with
             {
                 IdempotencyKeyRetentionMs = request.IdempotencyKeyRetentionMs,
             }
         );
-        return CreateSettingsResult(CommandStatus.Ok, sequence.EffectiveState);
+        return CreateResultWithSequenceSettings(CommandStatus.Ok, sequence.RowWithEffectiveLastId);
     }
 
     /// <summary>Removes a sequence with its keys, and remembers its name.</summary>
     private CommandResult Remove(in SequenceCommandFields request, CommandContext context)
     {
-        if (_byName.Find(request.Name) is not { } sequence)
+        if (_byName.Find(request.SequenceNameBytes) is not { } sequence)
         {
             return CommandResult.FromStatus(CommandStatus.NotFound);
         }
 
-        if (sequence.Register?.RetainedNumberCount > 0)
+        if (sequence.NumberRegister?.RetainedNumberCount > 0)
         {
             return CommandResult.FromStatus(CommandStatus.RegisterNotEmpty);
         }
@@ -269,8 +278,8 @@ public sealed partial class SequenceTable : IStateFeature
             _idempotencyKeys.RemoveTable(keys);
         }
 
-        var nextId = sequence.EffectiveState.NextId;
-        sequence.Register?.OnRemoved();
+        var nextId = sequence.RowWithEffectiveLastId.NextId;
+        sequence.NumberRegister?.RemoveFromContentHashAndQuotas();
         RestoreFences.OnSequenceRemoved(sequence.Row.Name);
         if (sequence.Row.RefenceOnRemovalBackupTimeMs > 0)
         {
@@ -280,19 +289,19 @@ public sealed partial class SequenceTable : IStateFeature
 
         _contentHash.Remove(sequence.Row);
         _byName.Remove(sequence.Row.Name);
-        _quotas.Refund(
+        _quotas.SubtractUsage(
             QuotaResource.Sequences,
             sequence.Row.OwnerUserId,
             MemoryFootprint.ForSequence(sequence.Row.Name.Length)
         );
-        TryAddTombstone(new TombstoneRow(context.Position, sequence.Row.Name, nextId, context.OwnerUserId));
+        TryAddTombstone(new TombstoneRow(context.LogPosition, sequence.Row.Name, nextId, context.OwnerUserId));
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
     public bool TryGet(string name, out SequenceState info)
     {
         var found = _byName.TryGet(name, out var sequence);
-        info = found ? sequence!.EffectiveState : default;
+        info = found ? sequence!.RowWithEffectiveLastId : default;
         return found;
     }
 
@@ -312,7 +321,7 @@ public sealed partial class SequenceTable : IStateFeature
             ComputeLastId(step, first, request.IdCount),
             step,
             expiresAtMs,
-            sequence.Register?.GetNumberTemplate(request.DocumentDate),
+            sequence.NumberRegister?.GetNumberTemplate(request.DocumentDate),
             request.IsVoided
         );
         return true;
@@ -321,7 +330,7 @@ public sealed partial class SequenceTable : IStateFeature
     /// <summary>
     /// What this request got under its key. Whether the key had it from an earlier one is not known any more.
     /// </summary>
-    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         if (
@@ -341,13 +350,13 @@ public sealed partial class SequenceTable : IStateFeature
     /// Up to <paramref name="limit"/> sequences whose names come after <paramref name="after"/>, in ordinal order.
     /// </summary>
     public IReadOnlyList<SequenceState> List(string after, int limit) =>
-        [.. _byName.EnumerateAfter(after).Take(limit).Select(sequence => sequence.EffectiveState)];
+        [.. _byName.EnumerateAfter(after).Take(limit).Select(sequence => sequence.RowWithEffectiveLastId)];
 
-    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
+    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
     {
         var rows = new SequencesSnapshotSection.SequenceSnapshotEntry[_byName.Count];
         var index = 0;
-        foreach (var sequence in _byName.All)
+        foreach (var sequence in _byName.Values)
         {
             rows[index++] = new SequencesSnapshotSection.SequenceSnapshotEntry(
                 sequence.Row,
@@ -367,7 +376,7 @@ public sealed partial class SequenceTable : IStateFeature
         }
     }
 
-    bool? IStateFeature.TryLoadSnapshotRecord(
+    bool? IStateMachineModule.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -378,14 +387,14 @@ public sealed partial class SequenceTable : IStateFeature
         {
             case RecordKind.Sequence:
                 return SequenceState.Read(ref fields) is var sequence && !fields.HasFailed && TryLoadSequence(sequence);
-            case RecordKind.SequenceKey:
-                fields.ReadBytes(fields.Remaining);
+            case RecordKind.SequenceIdempotencyKey:
+                fields.ReadBytes(fields.RemainingBytes);
                 return TryLoadIdempotencyKey(record);
             case RecordKind.RemovedSequence:
                 return TombstoneRow.Read(ref fields) is var tombstone
                     && !fields.HasFailed
-                    && TryLoadTombstone(tombstone, context.Position);
-            case RecordKind.Fence:
+                    && TryLoadTombstone(tombstone, context.LogPosition);
+            case RecordKind.RestoreFence:
                 return RestoreFences.TryLoadSnapshotRecord(ref fields);
             default:
                 return null;
@@ -412,8 +421,8 @@ public sealed partial class SequenceTable : IStateFeature
     /// </summary>
     private bool TryLoadTombstone(in TombstoneRow row, ulong position) =>
         _byName.Count + _tombstones.Count < _limits.MaxSequences
-        && row.RemovedAtPosition <= position
-        && !_byName.TryGet(row.Name, out _)
+        && row.RemovedAtLogPosition <= position
+        && !_byName.TryGet(row.SequenceName, out _)
         && TryAddTombstone(row);
 
     /// <summary>
@@ -432,7 +441,7 @@ public sealed partial class SequenceTable : IStateFeature
         }
 
         var keys = _lastLoadedSequence.GetOrCreateIdempotencyKeys();
-        if (keys.Count > 0 && keys.LastExpiryMs > record.ExpiresAtMs)
+        if (keys.Count > 0 && keys.LatestExpiresAtMs > record.ExpiresAtMs)
         {
             return false;
         }
@@ -477,11 +486,11 @@ public sealed partial class SequenceTable : IStateFeature
             IdempotencyKeyExpiresAtMs = keyExpiresAtMs,
         };
 
-    internal static CommandResult CreateSettingsResult(CommandStatus status, in SequenceState row) =>
+    internal static CommandResult CreateResultWithSequenceSettings(CommandStatus status, in SequenceState row) =>
         new()
         {
             Status = status,
-            SequenceStart = row.Start,
+            SequenceStart = row.StartId,
             SequenceStep = row.Step,
             LastIdOrOffset = row.LastId,
             IdempotencyKeyRetentionMs = row.IdempotencyKeyRetentionMs,
@@ -504,13 +513,13 @@ public sealed partial class SequenceTable : IStateFeature
         var keys = sequence.GetOrCreateIdempotencyKeys();
         var expiresAtMs = Math.Max(
             context.ClusterTimeMs + sequence.Row.IdempotencyKeyRetentionMs,
-            keys.Count > 0 ? keys.LastExpiryMs : 0
+            keys.Count > 0 ? keys.LatestExpiresAtMs : 0
         );
         _idempotencyKeys.Add(
             keys,
             IdempotencyRecord.Create(
                 _scratch,
-                RecordKind.SequenceKey,
+                RecordKind.SequenceIdempotencyKey,
                 key,
                 fingerprint,
                 first,
@@ -546,11 +555,11 @@ public sealed partial class SequenceTable : IStateFeature
         var sequence = new Sequence(row);
         _byName.Add(row.Name, sequence);
         _contentHash.Add(row);
-        _quotas.Charge(QuotaResource.Sequences, row.OwnerUserId, MemoryFootprint.ForSequence(row.Name.Length));
+        _quotas.AddUsage(QuotaResource.Sequences, row.OwnerUserId, MemoryFootprint.ForSequence(row.Name.Length));
         return sequence;
     }
 
-    internal IReadOnlyCollection<Sequence> All => _byName.All;
+    internal IReadOnlyCollection<Sequence> All => _byName.Values;
 
     internal Sequence? Find(ReadOnlySpan<byte> name) => _byName.Find(name);
 
@@ -577,7 +586,7 @@ public sealed partial class SequenceTable : IStateFeature
 internal sealed class Sequence(SequenceState row)
 {
     /// <summary>
-    /// The row; <see cref="ContentHash.Replace"/> changes it in place, so that taking an id allocates nothing.
+    /// The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it in place, so that taking an id allocates nothing.
     /// </summary>
     public SequenceState Row = row;
 
@@ -586,11 +595,11 @@ internal sealed class Sequence(SequenceState row)
     /// <summary>
     /// What became of its numbers, for those that are printed; null for ids that are no more than that.
     /// </summary>
-    public Register? Register { get; set; }
+    public Register? NumberRegister { get; set; }
 
     /// <summary>The row as people see it: a register counts in its newest period.</summary>
-    public SequenceState EffectiveState =>
-        Register?.LatestPeriod is { } newest ? Row with { LastId = newest.Row.LastId } : Row;
+    public SequenceState RowWithEffectiveLastId =>
+        NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.Row.LastIssuedId } : Row;
 
     public IdempotencyKeyTable GetOrCreateIdempotencyKeys() => IdempotencyKeys ??= new IdempotencyKeyTable(Row.Name);
 }

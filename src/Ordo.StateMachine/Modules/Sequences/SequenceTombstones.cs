@@ -11,7 +11,7 @@ internal sealed class SequenceTombstones
 {
     private readonly Dictionary<string, LinkedListNode<TombstoneRow>> _byName = [];
     private readonly Dictionary<ulong, LinkedList<TombstoneRow>> _byOwner = [];
-    private ulong _lastRemovalPosition;
+    private ulong _lastRemovalLogPosition;
 
     public int Count => _byName.Count;
 
@@ -28,7 +28,7 @@ internal sealed class SequenceTombstones
     /// <summary>Adds a name; false when it is there, or was not removed later than all others.</summary>
     public bool TryAdd(in TombstoneRow row)
     {
-        if (row.RemovedAtPosition <= _lastRemovalPosition || _byName.ContainsKey(row.Name))
+        if (row.RemovedAtLogPosition <= _lastRemovalLogPosition || _byName.ContainsKey(row.SequenceName))
         {
             return false;
         }
@@ -38,8 +38,8 @@ internal sealed class SequenceTombstones
             rows = _byOwner[row.OwnerUserId] = [];
         }
 
-        _byName.Add(row.Name, rows.AddLast(row));
-        _lastRemovalPosition = row.RemovedAtPosition;
+        _byName.Add(row.SequenceName, rows.AddLast(row));
+        _lastRemovalLogPosition = row.RemovedAtLogPosition;
         return true;
     }
 
@@ -69,7 +69,7 @@ internal sealed class SequenceTombstones
     public TombstoneRow EvictOne()
     {
         var oldest = _byOwner.MaxBy(owner => (owner.Value.Count, owner.Key)).Value.First!.Value;
-        TryRemove(oldest.Name, out _);
+        TryRemove(oldest.SequenceName, out _);
         return oldest;
     }
 
@@ -79,11 +79,11 @@ internal sealed class SequenceTombstones
 /// <summary>The removed names at one position. They are written in the order of their removal.</summary>
 internal sealed class TombstonesSnapshotSection(TombstoneRow[] rows) : ISnapshotSection
 {
-    public RecordKind Kind => RecordKind.RemovedSequence;
+    public RecordKind FirstRecordKind => RecordKind.RemovedSequence;
 
     public void WriteTo(StateSnapshotWriter writer)
     {
-        Array.Sort(rows, static (x, y) => x.RemovedAtPosition.CompareTo(y.RemovedAtPosition));
+        Array.Sort(rows, static (x, y) => x.RemovedAtLogPosition.CompareTo(y.RemovedAtLogPosition));
         foreach (ref readonly var row in rows.AsSpan())
         {
             writer.WriteRecord(row);
@@ -94,15 +94,19 @@ internal sealed class TombstonesSnapshotSection(TombstoneRow[] rows) : ISnapshot
 /// <summary>
 /// A name that was removed: at which position, and the id with which its sequence would have gone on.
 /// </summary>
-internal readonly record struct TombstoneRow(ulong RemovedAtPosition, string Name, long NextId, ulong OwnerUserId)
-    : IStateRecord
+internal readonly record struct TombstoneRow(
+    ulong RemovedAtLogPosition,
+    string SequenceName,
+    long NextId,
+    ulong OwnerUserId
+) : IStateRecord
 {
     public void WriteTo(ByteWriter writer)
     {
         writer.WriteByte((byte)RecordKind.RemovedSequence);
-        writer.WriteUInt64(RemovedAtPosition);
-        writer.WriteByte((byte)Name.Length);
-        Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
+        writer.WriteUInt64(RemovedAtLogPosition);
+        writer.WriteByte((byte)SequenceName.Length);
+        Encoding.ASCII.GetBytes(SequenceName, writer.AppendSpan(SequenceName.Length));
         writer.WriteUInt64((ulong)NextId);
         writer.WriteVarUInt64(OwnerUserId);
     }
@@ -117,7 +121,7 @@ internal readonly record struct TombstoneRow(ulong RemovedAtPosition, string Nam
             (long)reader.ReadUInt64(),
             reader.ReadVarUInt64()
         );
-        if (!SequenceName.IsValid(name) || row.NextId < 0)
+        if (!ResourceNameRules.IsValid(name) || row.NextId < 0)
         {
             reader.MarkFailed();
         }

@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 /// <summary>The sequences and their keys at one position. Rows are copies, keys are shared.</summary>
 internal sealed class SequencesSnapshotSection(SequencesSnapshotSection.SequenceSnapshotEntry[] rows) : ISnapshotSection
 {
-    public RecordKind Kind => RecordKind.Sequence;
+    public RecordKind FirstRecordKind => RecordKind.Sequence;
 
     /// <summary>Writes each sequence, by name, and behind it its keys in the order in which they expire.</summary>
     public void WriteTo(StateSnapshotWriter writer)

@@ -6,13 +6,13 @@ namespace Ordo.StateMachine;
 
 /// <summary>One message as it is kept. Its data shares the state's memory, which does not change.</summary>
 /// <param name="PublishedAtMs">For people: the clock of the member that took it, in unix milliseconds.</param>
-/// <param name="IsSkipped">Whether replicas are to leave it out (PROMISES 21).</param>
+/// <param name="IsSkippedByReplicas">Whether replicas are to leave it out (PROMISES 21).</param>
 public readonly record struct StoredMessage(
     long Offset,
     long PublishedAtMs,
     string ContentType,
     ReadOnlyMemory<byte> Data,
-    bool IsSkipped
+    bool IsSkippedByReplicas
 )
 {
     /// <summary>What a record takes at most besides type and data: kind, offset, two times and owner.</summary>
@@ -46,7 +46,13 @@ public readonly record struct StoredMessage(
         fields.ReadVarUInt64(); // The cluster time.
         fields.ReadVarUInt64(); // The owner.
         var type = fields.ReadLengthPrefixedBytes();
-        return new StoredMessage(offset, wallClockMs, DecodeContentType(type), record[^fields.Remaining..], skipped);
+        return new StoredMessage(
+            offset,
+            wallClockMs,
+            DecodeContentType(type),
+            record[^fields.RemainingBytes..],
+            skipped
+        );
     }
 
     /// <summary>When a message was ordered.</summary>
@@ -69,18 +75,19 @@ public readonly record struct StoredMessage(
     }
 
     /// <summary>The offset of a record out of an image; 0 when it is no message.</summary>
-    internal static long ReadValidatedOffset(ReadOnlySpan<byte> record)
+    internal static long ReadOffsetOrZeroIfInvalid(ReadOnlySpan<byte> record)
     {
         var fields = CreateFieldReader(record);
         var offset = (long)fields.ReadVarUInt64();
         var hasValidTimes =
-            fields.ReadVarUInt64() <= CommandCodec.MaxTimeMs && fields.ReadVarUInt64() <= CommandCodec.MaxTimeMs;
+            fields.ReadVarUInt64() <= CommandCodec.MaxUnixTimeMs
+            && fields.ReadVarUInt64() <= CommandCodec.MaxUnixTimeMs;
         fields.ReadVarUInt64(); // The owner.
         var isValid =
             hasValidTimes
             && TopicRules.IsValidContentType(fields.ReadLengthPrefixedBytes())
             && !fields.HasFailed
-            && fields.Remaining <= TopicRules.MaxMessageBytes;
+            && fields.RemainingBytes <= TopicRules.MaxMessageBytes;
         return isValid ? offset : 0;
     }
 

@@ -10,7 +10,7 @@ namespace Ordo.StateMachine;
 /// <summary>One topic in memory, with all that belongs to it. Only <see cref="TopicTable"/> changes it.</summary>
 internal sealed class Topic(TopicRow row)
 {
-    /// <summary>The row; <see cref="ContentHash.Replace"/> changes it in place.</summary>
+    /// <summary>The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it in place.</summary>
     public TopicRow Row = row;
 
     public RecordLog Messages { get; } = new();
@@ -21,7 +21,7 @@ internal sealed class Topic(TopicRow row)
     /// <summary>
     /// The bytes of its messages and checkpoints, by owner. Removing the topic refunds them without reading each one.
     /// </summary>
-    public Dictionary<ulong, long> BytesByOwner { get; } = [];
+    public Dictionary<ulong, long> SizeBytesByOwnerUserId { get; } = [];
 
     /// <summary>The offsets that replicas leave out.</summary>
     public SortedSet<long> SkippedOffsets { get; } = [];
@@ -30,12 +30,12 @@ internal sealed class Topic(TopicRow row)
     public List<Checkpoint> Checkpoints { get; } = [];
 
     /// <summary>A checkpoint whose parts are coming.</summary>
-    public Checkpoint? PendingCheckpoint { get; set; }
+    public Checkpoint? UploadingCheckpoint { get; set; }
 
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
     /// <summary>When the first message goes by its age; null when none does.</summary>
-    public ExpiryEntry? NextMessageExpiry { get; set; }
+    public ExpiryQueueEntry? NextMessageExpiry { get; set; }
 
     /// <summary>What the hashes of its records begin with, so that a record counts for this topic only.</summary>
     public ulong HashSeed { get; } = IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name));
@@ -43,7 +43,7 @@ internal sealed class Topic(TopicRow row)
     /// <summary>
     /// The sum of the hashes of all that belongs to it, but for its row and its keys: what goes when it is removed.
     /// </summary>
-    public ulong HashSum { get; set; }
+    public ulong RecordHashSum { get; set; }
 
     /// <summary>The offset given last; 0 when none was.</summary>
     public long LastOffset => Messages.NextOffset - 1;
@@ -52,11 +52,11 @@ internal sealed class Topic(TopicRow row)
     public long SizeBytes =>
         Messages.SizeBytes
         + Checkpoints.Sum(static checkpoint => checkpoint.SizeBytes)
-        + (PendingCheckpoint?.SizeBytes ?? 0);
+        + (UploadingCheckpoint?.SizeBytes ?? 0);
 
     /// <summary>Messages behind this one stay, whatever the limits say (PROMISES 20).</summary>
     public long MaxTrimmableOffset =>
-        Checkpoints.Count > 0 ? Checkpoints[0].Offset
+        Checkpoints.Count > 0 ? Checkpoints[0].LastCoveredOffset
         : Row.Retention.RequireCheckpoint ? 0
         : long.MaxValue;
 
@@ -73,14 +73,14 @@ internal sealed class Topic(TopicRow row)
 internal readonly record struct ConsumerState(long NextOffset, ulong OwnerUserId);
 
 /// <summary>
-/// A state of a user's, which stands for all messages up to <see cref="Offset"/>; 0 while its parts are coming.
+/// A state of a user's, which stands for all messages up to <see cref="LastCoveredOffset"/>; 0 while its parts are coming.
 /// </summary>
-internal sealed record Checkpoint(ulong UploadId, long Offset)
+internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
 {
     /// <summary>What stands before the data of a part: kind, upload, number and owner.</summary>
-    public const int PartHeaderBytes = OwnerUserIdOffset + sizeof(ulong);
+    public const int PartHeaderBytes = OwnerUserIdByteOffset + sizeof(ulong);
 
-    private const int OwnerUserIdOffset = 1 + sizeof(ulong) + sizeof(uint);
+    private const int OwnerUserIdByteOffset = 1 + sizeof(ulong) + sizeof(uint);
 
     /// <summary>Its parts in their order, as records.</summary>
     public List<byte[]> PartRecords { get; init; } = [];
@@ -88,24 +88,24 @@ internal sealed record Checkpoint(ulong UploadId, long Offset)
     public long SizeBytes { get; private set; }
 
     /// <summary>The sum of the hashes of its parts.</summary>
-    public ulong HashSum { get; private set; }
+    public ulong PartHashSum { get; private set; }
 
-    public IEnumerable<ReadOnlyMemory<byte>> Parts =>
+    public IEnumerable<ReadOnlyMemory<byte>> PartPayloads =>
         PartRecords.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(PartHeaderBytes));
 
     /// <summary>Adds a part, and gives its hash.</summary>
     public ulong AddPart(byte[] record, ulong seed)
     {
-        var hash = ContentHash.Compute(record, seed);
+        var hash = IncrementalStateHash.ComputeRecordHash(record, seed);
         PartRecords.Add(record);
         SizeBytes += record.Length;
-        HashSum += hash;
+        PartHashSum += hash;
         return hash;
     }
 
     /// <summary>Returns the user whose quota a part counts against, or 0.</summary>
     public static ulong ReadOwnerUserId(byte[] record) =>
-        BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerUserIdOffset));
+        BinaryPrimitives.ReadUInt64LittleEndian(record.AsSpan(OwnerUserIdByteOffset));
 
     public static byte[] CreatePartRecord(
         ByteWriter scratch,
@@ -128,13 +128,13 @@ internal sealed record Checkpoint(ulong UploadId, long Offset)
 /// <summary>
 /// The snapshot record of a topic. Its ID comes from <see cref="TopicIds"/>.
 /// </summary>
-/// <param name="FirstOffset">
+/// <param name="FirstRetainedOffset">
 /// The first message that is kept, or the next one that comes: a publication alone does not change it.
 /// </param>
 internal readonly record struct TopicRow(
     string Name,
     ulong Id,
-    long FirstOffset,
+    long FirstRetainedOffset,
     TopicRetention Retention,
     ulong OwnerUserId
 ) : IStateRecord
@@ -145,7 +145,7 @@ internal readonly record struct TopicRow(
         writer.WriteByte((byte)Name.Length);
         Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64(Id);
-        writer.WriteUInt64((ulong)FirstOffset);
+        writer.WriteUInt64((ulong)FirstRetainedOffset);
         writer.WriteUInt64((ulong)Retention.MaxMessages);
         writer.WriteUInt64((ulong)Retention.MaxBytes);
         writer.WriteUInt64((ulong)Retention.MaxAgeMs);
@@ -169,9 +169,9 @@ internal readonly record struct TopicRow(
             reader.ReadVarUInt64()
         );
         if (
-            !SequenceName.IsValid(name)
+            !ResourceNameRules.IsValid(name)
             || row.Id is 0 or > TopicIds.Max
-            || row.FirstOffset < 1
+            || row.FirstRetainedOffset < 1
             || row.Retention.Validate() is not null
         )
         {

@@ -18,7 +18,7 @@ internal ref struct TopicCommandFields
     public bool CommandSpecificFlag { get; private set; }
 
     /// <summary>How many messages there are, or which part of a checkpoint, or how many parts.</summary>
-    public int CountOrPartIndex { get; private set; }
+    public int ItemCountOrPartIndex { get; private set; }
 
     /// <summary>
     /// The messages one behind the other (<see cref="ReadMessage"/>), or the bytes of a checkpoint's part.
@@ -27,12 +27,12 @@ internal ref struct TopicCommandFields
 
     public ReadOnlySpan<byte> ConsumerName { get; private set; }
 
-    public long Offset { get; private set; }
+    public long MessageOffset { get; private set; }
 
     /// <summary>The topic that the offset is of; 0 for whichever has the name.</summary>
     public ulong TopicId { get; private set; }
 
-    public ulong UploadId { get; private set; }
+    public ulong CheckpointUploadId { get; private set; }
 
     public TopicRetention Retention { get; private set; }
 
@@ -43,14 +43,14 @@ internal ref struct TopicCommandFields
     {
         var request = new TopicCommandFields { TopicName = reader.ReadLengthPrefixedBytes() };
         var isValid =
-            SequenceName.IsValid(request.TopicName)
+            ResourceNameRules.IsValid(request.TopicName)
             && kind switch
             {
                 CommandKind.Publish => request.ReadPublish(ref reader),
-                CommandKind.SetTopic => request.ReadRetention(ref reader),
+                CommandKind.SetTopic => request.ReadSetTopic(ref reader),
                 CommandKind.RemoveTopic => true,
                 CommandKind.SetConsumerOffset => request.ReadConsumerOffset(ref reader),
-                CommandKind.SkipMessage => request.ReadOffset(ref reader),
+                CommandKind.SkipMessage => request.ReadOffsetAndTopicId(ref reader),
                 CommandKind.CheckpointPart => request.ReadCheckpointPart(ref reader),
                 CommandKind.SealCheckpoint => request.ReadCheckpointSeal(ref reader),
                 _ => false,
@@ -94,24 +94,24 @@ internal ref struct TopicCommandFields
             CommandKind.SetConsumerOffset => new SetConsumerOffsetCommand(
                 name,
                 Encoding.ASCII.GetString(ConsumerName),
-                Offset,
+                MessageOffset,
                 CommandSpecificFlag,
                 TopicId
             ),
-            CommandKind.SkipMessage => new SkipMessageCommand(name, Offset, TopicId),
+            CommandKind.SkipMessage => new SkipMessageCommand(name, MessageOffset, TopicId),
             CommandKind.CheckpointPart => new CheckpointPartCommand(
                 name,
-                UploadId,
-                CountOrPartIndex,
+                CheckpointUploadId,
+                ItemCountOrPartIndex,
                 Payload.ToArray()
             ),
-            _ => new SealCheckpointCommand(name, UploadId, CountOrPartIndex, Offset, TopicId),
+            _ => new SealCheckpointCommand(name, CheckpointUploadId, ItemCountOrPartIndex, MessageOffset, TopicId),
         };
     }
 
     private readonly MessageContent[] DecodeMessages()
     {
-        var messages = new MessageContent[CountOrPartIndex];
+        var messages = new MessageContent[ItemCountOrPartIndex];
         var reader = new ByteReader(Payload);
         foreach (ref var message in messages.AsSpan())
         {
@@ -126,20 +126,20 @@ internal ref struct TopicCommandFields
     {
         CommandSpecificFlag = reader.ReadBool();
         IdempotencyKey = reader.ReadLengthPrefixedBytes();
-        CountOrPartIndex = reader.ReadBoundedInt32(TopicRules.MaxMessagesPerPublish);
-        Payload = reader.ReadBytes(reader.Remaining);
+        ItemCountOrPartIndex = reader.ReadBoundedVarInt32(TopicRules.MaxMessagesPerPublish);
+        Payload = reader.ReadBytes(reader.RemainingBytes);
         var messages = new ByteReader(Payload);
-        for (var remaining = CountOrPartIndex; remaining > 0; remaining--)
+        for (var remaining = ItemCountOrPartIndex; remaining > 0; remaining--)
         {
             ReadMessage(ref messages, out _, out _);
         }
 
-        return CountOrPartIndex > 0
+        return ItemCountOrPartIndex > 0
             && messages.IsFullyConsumed
             && (IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(IdempotencyKey));
     }
 
-    private bool ReadRetention(scoped ref ByteReader reader)
+    private bool ReadSetTopic(scoped ref ByteReader reader)
     {
         CommandSpecificFlag = reader.ReadBool();
         Retention = new TopicRetention(
@@ -154,31 +154,31 @@ internal ref struct TopicCommandFields
     private bool ReadConsumerOffset(scoped ref ByteReader reader)
     {
         ConsumerName = reader.ReadLengthPrefixedBytes();
-        Offset = (long)reader.ReadVarUInt64();
+        MessageOffset = (long)reader.ReadVarUInt64();
         CommandSpecificFlag = reader.ReadBool();
         TopicId = reader.ReadVarUInt64();
-        return SequenceName.IsValid(ConsumerName) && Offset >= 0;
+        return ResourceNameRules.IsValid(ConsumerName) && MessageOffset >= 0;
     }
 
-    private bool ReadOffset(scoped ref ByteReader reader)
+    private bool ReadOffsetAndTopicId(scoped ref ByteReader reader)
     {
-        Offset = (long)reader.ReadVarUInt64();
+        MessageOffset = (long)reader.ReadVarUInt64();
         TopicId = reader.ReadVarUInt64();
-        return Offset > 0;
+        return MessageOffset > 0;
     }
 
     private bool ReadCheckpointPart(scoped ref ByteReader reader)
     {
-        UploadId = reader.ReadUInt64();
-        CountOrPartIndex = reader.ReadBoundedInt32(int.MaxValue);
+        CheckpointUploadId = reader.ReadUInt64();
+        ItemCountOrPartIndex = reader.ReadBoundedVarInt32(int.MaxValue);
         Payload = reader.ReadLengthPrefixedBytes();
         return Payload.Length <= TopicRules.MaxCheckpointPartBytes;
     }
 
     private bool ReadCheckpointSeal(scoped ref ByteReader reader)
     {
-        UploadId = reader.ReadUInt64();
-        CountOrPartIndex = reader.ReadBoundedInt32(int.MaxValue);
-        return ReadOffset(ref reader);
+        CheckpointUploadId = reader.ReadUInt64();
+        ItemCountOrPartIndex = reader.ReadBoundedVarInt32(int.MaxValue);
+        return ReadOffsetAndTopicId(ref reader);
     }
 }

@@ -46,7 +46,7 @@ public sealed record PublishCommand(
         }
     }
 
-    public override long PayloadBytes => Messages.Sum(static message => (long)message.Data.Length);
+    public override long PayloadSizeBytes => Messages.Sum(static message => (long)message.Data.Length);
 
     private string? ValidateMessages()
     {
@@ -156,7 +156,7 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
 {
     internal override CommandKind Kind => CommandKind.CheckpointPart;
 
-    public override long PayloadBytes => Data.Length;
+    public override long PayloadSizeBytes => Data.Length;
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
@@ -183,7 +183,7 @@ public sealed record SealCheckpointCommand(
     string TopicName,
     ulong UploadId,
     int PartCount,
-    long Offset,
+    long LastCoveredOffset,
     ulong TopicId = 0
 ) : TopicCommand(TopicName)
 {
@@ -192,14 +192,14 @@ public sealed record SealCheckpointCommand(
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
         ?? (PartCount >= 1 ? null : "A checkpoint must have a part.")
-        ?? TopicRules.ValidateOffset(Offset);
+        ?? TopicRules.ValidateOffset(LastCoveredOffset);
 
     internal override void WriteFields(ByteWriter writer)
     {
         writer.WriteString(TopicName);
         writer.WriteUInt64(UploadId);
         writer.WriteVarUInt64((ulong)PartCount);
-        writer.WriteVarUInt64((ulong)Offset);
+        writer.WriteVarUInt64((ulong)LastCoveredOffset);
         writer.WriteVarUInt64(TopicId);
     }
 }

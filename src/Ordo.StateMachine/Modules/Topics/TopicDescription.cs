@@ -5,7 +5,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>A topic as it stands.</summary>
 /// <param name="Id">New when a topic of the same name is created again.</param>
-/// <param name="FirstOffset">The offset of the first message that is kept; one behind the last when there is none.</param>
+/// <param name="FirstRetainedOffset">The offset of the first message that is kept; one behind the last when there is none.</param>
 /// <param name="LastOffset">The offset given last; 0 when none was.</param>
 /// <param name="SizeBytes">What it takes of the room of all topics.</param>
 /// <param name="CheckpointOffset">
@@ -14,7 +14,7 @@ namespace Ordo.StateMachine;
 public sealed record TopicDescription(
     string Name,
     ulong Id,
-    long FirstOffset,
+    long FirstRetainedOffset,
     long LastOffset,
     long SizeBytes,
     TopicRetention Retention,
@@ -28,7 +28,7 @@ public sealed record TopicDescription(
 public readonly record struct TopicCursor(ulong TopicId, long NextOffset)
 {
     /// <summary>Whether this is the start of whichever topic has the name, even of one that is created later.</summary>
-    public bool IsStartOfAnyTopic => TopicId == 0 && NextOffset <= 1;
+    public bool IsAtStartWithoutTopicId => TopicId == 0 && NextOffset <= 1;
 }
 
 /// <summary>What a read of a topic found: messages in a row, or why there are none.</summary>
@@ -78,4 +78,4 @@ public enum TopicPageKind
 }
 
 /// <summary>A checkpoint to load, in its parts.</summary>
-public sealed record TopicCheckpoint(ulong TopicId, long Offset, IReadOnlyList<ReadOnlyMemory<byte>> Parts);
+public sealed record TopicCheckpoint(ulong TopicId, long LastCoveredOffset, IReadOnlyList<ReadOnlyMemory<byte>> Parts);

@@ -21,9 +21,9 @@ public static class TopicRules
 
     private const int MaxContentTypeLength = 200;
 
-    public static string? ValidateName(string? name) => SequenceName.Validate(name, "topic");
+    public static string? ValidateName(string? name) => ResourceNameRules.Validate(name, "topic");
 
-    public static string? ValidateConsumerName(string? name) => SequenceName.Validate(name, "consumer");
+    public static string? ValidateConsumerName(string? name) => ResourceNameRules.Validate(name, "consumer");
 
     public static string? ValidateContentType(string? type) =>
         type is { Length: <= MaxContentTypeLength } && !type.AsSpan().ContainsAnyExceptInRange(' ', '~')
@@ -53,7 +53,7 @@ public readonly record struct TopicRetention(
 )
 {
     public string? Validate() =>
-        MaxMessages >= 0 && MaxBytes >= 0 && MaxAgeMs is >= 0 and <= CommandCodec.MaxTimeMs
+        MaxMessages >= 0 && MaxBytes >= 0 && MaxAgeMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
             ? null
             : "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds.";
 }

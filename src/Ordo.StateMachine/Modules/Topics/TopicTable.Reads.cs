@@ -36,7 +36,7 @@ public sealed partial class TopicTable
         var error = ValidateCursor(topic, cursor);
         if (error != CursorError.None)
         {
-            var checkpoint = topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0;
+            var checkpoint = topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].LastCoveredOffset : 0;
             return new TopicPage(TopicPageKind.OffsetOutOfRange, topic.Row.Id, [])
             {
                 NextCursor = new TopicCursor(topic.Row.Id, Math.Max(checkpoint + 1, log.FirstOffset)),
@@ -72,8 +72,8 @@ public sealed partial class TopicTable
     /// <summary>The newest checkpoint, or that of an offset; null when there is none.</summary>
     public TopicCheckpoint? FindCheckpoint(string name, long offset = 0) =>
         _topics.TryGet(name, out var topic)
-        && topic.Checkpoints.FindLast(checkpoint => offset == 0 || checkpoint.Offset == offset) is { } found
-            ? new TopicCheckpoint(topic.Row.Id, found.Offset, [.. found.Parts])
+        && topic.Checkpoints.FindLast(checkpoint => offset == 0 || checkpoint.LastCoveredOffset == offset) is { } found
+            ? new TopicCheckpoint(topic.Row.Id, found.LastCoveredOffset, [.. found.PartPayloads])
             : null;
 
     public TopicDescription? Find(string name) => _topics.TryGet(name, out var topic) ? Describe(topic) : null;
@@ -101,14 +101,14 @@ public sealed partial class TopicTable
             topic.LastOffset,
             topic.SizeBytes,
             topic.Row.Retention,
-            topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].Offset : 0,
+            topic.Checkpoints.Count > 0 ? topic.Checkpoints[^1].LastCoveredOffset : 0,
             new SortedDictionary<string, long>(
                 topic.Consumers.ToDictionary(entry => entry.Key, entry => entry.Value.NextOffset),
                 StringComparer.Ordinal
             )
         );
 
-    bool IStateFeature.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
     {
         result = default;
         Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
@@ -127,7 +127,7 @@ public sealed partial class TopicTable
         return true;
     }
 
-    void IStateFeature.CaptureSnapshot(ICollection<ISnapshotSection> sections)
+    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
     {
         if (Count > 0)
         {
@@ -139,7 +139,7 @@ public sealed partial class TopicTable
         }
     }
 
-    bool? IStateFeature.TryLoadSnapshotRecord(
+    bool? IStateMachineModule.TryLoadSnapshotRecord(
         RecordKind kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
@@ -156,7 +156,7 @@ public sealed partial class TopicTable
             : kind switch
             {
                 RecordKind.Message => TryLoadMessage(topic, record, ref fields),
-                RecordKind.TopicKey => TryLoadIdempotencyKey(topic, record, ref fields),
+                RecordKind.TopicIdempotencyKey => TryLoadIdempotencyKey(topic, record, ref fields),
                 RecordKind.Consumer => TryLoadConsumer(topic, ref fields),
                 RecordKind.SkippedMessage => TryLoadSkippedOffset(topic, (long)fields.ReadUInt64()),
                 RecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
@@ -184,15 +184,15 @@ public sealed partial class TopicTable
 
     private bool TryLoadMessage(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
-        fields.ReadBytes(fields.Remaining);
-        var offset = StoredMessage.ReadValidatedOffset(record);
+        fields.ReadBytes(fields.RemainingBytes);
+        var offset = StoredMessage.ReadOffsetOrZeroIfInvalid(record);
         var isFirst = topic.Messages.Count == 0;
         if (offset != topic.Messages.NextOffset)
         {
             return false;
         }
 
-        AddToContentHash(topic, ContentHash.Compute(record, topic.HashSeed));
+        AddToContentHash(topic, IncrementalStateHash.ComputeRecordHash(record, topic.HashSeed));
         topic.Messages.Add(record);
         ChargeMessageQuota(topic, StoredMessage.ReadOwnerUserId(record), record.Length);
         if (isFirst)
@@ -205,11 +205,11 @@ public sealed partial class TopicTable
 
     private bool TryLoadIdempotencyKey(Topic topic, ReadOnlySpan<byte> record, ref ByteReader fields)
     {
-        fields.ReadBytes(fields.Remaining);
+        fields.ReadBytes(fields.RemainingBytes);
         var isValid =
             IdempotencyRecord.TryRead(record, out var key)
             && !_idempotencyKeys.IsFull
-            && (topic.IdempotencyKeys is not { Count: > 0 } keys || keys.LastExpiryMs <= key.ExpiresAtMs);
+            && (topic.IdempotencyKeys is not { Count: > 0 } keys || keys.LatestExpiresAtMs <= key.ExpiresAtMs);
         if (isValid)
         {
             _idempotencyKeys.Add(topic.GetOrCreateIdempotencyKeys(), key);
@@ -253,11 +253,11 @@ public sealed partial class TopicTable
     {
         var (uploadId, partIndex) = (fields.ReadUInt64(), fields.ReadUInt32());
         fields.ReadUInt64(); // The owner.
-        fields.ReadBytes(fields.Remaining);
+        fields.ReadBytes(fields.RemainingBytes);
         var isValid =
             !fields.HasFailed
-            && partIndex == (topic.PendingCheckpoint?.PartRecords.Count ?? 0)
-            && (topic.PendingCheckpoint is not { } pendingUpload || pendingUpload.UploadId == uploadId);
+            && partIndex == (topic.UploadingCheckpoint?.PartRecords.Count ?? 0)
+            && (topic.UploadingCheckpoint is not { } pendingUpload || pendingUpload.UploadId == uploadId);
         if (isValid)
         {
             AddCheckpointPart(topic, uploadId, record.ToArray());
@@ -269,15 +269,15 @@ public sealed partial class TopicTable
     private bool TryLoadCheckpointSeal(Topic topic, ulong uploadId, long offset)
     {
         var isValid =
-            topic.PendingCheckpoint is { } pendingUpload
+            topic.UploadingCheckpoint is { } pendingUpload
             && pendingUpload.UploadId == uploadId
             && offset > 0
             && offset <= topic.LastOffset
             && topic.Checkpoints.Count < 2
-            && (topic.Checkpoints.Count == 0 || topic.Checkpoints[^1].Offset < offset);
+            && (topic.Checkpoints.Count == 0 || topic.Checkpoints[^1].LastCoveredOffset < offset);
         if (isValid)
         {
-            SealCheckpoint(topic, topic.PendingCheckpoint!, offset);
+            SealCheckpoint(topic, topic.UploadingCheckpoint!, offset);
             UpdateTrimSchedule(topic);
         }
 

@@ -8,7 +8,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>All topics, and what each command does to them. What readers ask stands in the other half.</summary>
-public sealed partial class TopicTable : IStateFeature
+public sealed partial class TopicTable : IStateMachineModule
 {
     /// <summary>
     /// Checkpoints may exceed the quota by this much. A checkpoint allows messages to be trimmed, so it must still fit
@@ -16,18 +16,18 @@ public sealed partial class TopicTable : IStateFeature
     /// </summary>
     private const int CheckpointQuotaOveragePercent = 25;
 
-    private readonly NameIndex<Topic> _topics = new();
-    private readonly SortedSet<ExpiryEntry> _messageExpiryQueue = []; // Topics whose first message goes by its age, the next one first.
+    private readonly SortedNameMap<Topic> _topics = new();
+    private readonly SortedSet<ExpiryQueueEntry> _messageExpiryQueue = []; // Topics whose first message goes by its age, the next one first.
     private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
     private readonly ByteWriter _scratch = new();
-    private readonly ContentHash _contentHash;
+    private readonly IncrementalStateHash _contentHash;
     private readonly StateLimits _limits;
     private readonly QuotaTable _quotas;
     private readonly IdempotencyKeyStore _idempotencyKeys;
     private readonly HashSet<string> _changedTopicNames;
 
     internal TopicTable(
-        ContentHash contentHash,
+        IncrementalStateHash contentHash,
         StateLimits limits,
         QuotaTable quotas,
         IdempotencyKeyStore keys,
@@ -44,9 +44,9 @@ public sealed partial class TopicTable : IStateFeature
     public int Count => _topics.Count;
 
     /// <summary>What all topics take, in bytes.</summary>
-    public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).Bytes;
+    public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).MemoryBytes;
 
-    void IStateFeature.RemoveExpired(long timeMs)
+    void IStateMachineModule.RemoveExpired(long timeMs)
     {
         for (
             var remaining = _limits.MaxMessagesExpiredPerCommand;
@@ -54,19 +54,19 @@ public sealed partial class TopicTable : IStateFeature
             remaining--
         )
         {
-            _topics.TryGet(_messageExpiryQueue.Min.Name, out var topic);
+            _topics.TryGet(_messageExpiryQueue.Min.ScopeName, out var topic);
             TrimMessages(topic!, 1);
         }
     }
 
-    CommandResult IStateFeature.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
     {
         var fields = command.FieldReader;
         var request = TopicCommandFields.Read(command.Kind, ref fields);
         var wallClockMs = command.Header.WallClockMs.GetValueOrDefault();
         if (command.Kind == CommandKind.Publish)
         {
-            var digest = request.IdempotencyKey.IsEmpty ? 0 : StoredResponse.ComputeDigest(command.Body);
+            var digest = request.IdempotencyKey.IsEmpty ? 0 : StoredResponse.ComputeRequestDigest(command.Body);
             return Publish(request, digest, wallClockMs, context);
         }
 
@@ -87,7 +87,7 @@ public sealed partial class TopicTable : IStateFeature
         {
             CommandKind.RemoveTopic => CommandResult.FromStatus(Remove(topic)),
             CommandKind.SetConsumerOffset => SetConsumerOffset(topic, request, context),
-            CommandKind.SkipMessage => CommandResult.FromStatus(SkipMessage(topic, request.Offset)),
+            CommandKind.SkipMessage => CommandResult.FromStatus(SkipMessage(topic, request.MessageOffset)),
             CommandKind.CheckpointPart => AddCheckpointPart(topic, request, context),
             _ => CommandResult.FromStatus(SealCheckpoint(topic, request, context.ClusterTimeMs)),
         };
@@ -102,7 +102,13 @@ public sealed partial class TopicTable : IStateFeature
     {
         foreach (var topic in _topics.EnumerateAfter(""))
         {
-            _contentHash.Replace(ref topic.Row, topic.Row with { Id = TopicIds.Create(position++, wallClockMs) });
+            _contentHash.ReplaceRecordAndUpdateHash(
+                ref topic.Row,
+                topic.Row with
+                {
+                    Id = TopicIds.Create(position++, wallClockMs),
+                }
+            );
         }
     }
 
@@ -117,7 +123,7 @@ public sealed partial class TopicTable : IStateFeature
         )
         {
             return keyRecord.ReadFields().Request.PackedValue == digest
-                ? CreateReplayedResult(keyRecord, request.CountOrPartIndex)
+                ? CreateReplayedResult(keyRecord, request.ItemCountOrPartIndex)
                 : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
                 {
                     IdempotencyKeyExpiresAtMs = keyRecord.ExpiresAtMs,
@@ -131,7 +137,7 @@ public sealed partial class TopicTable : IStateFeature
 
         var quotaResult = _idempotencyKeys.CheckQuota(request.IdempotencyKey, context)
             ?? (topic is null ? CheckTopicQuota(request.TopicName.Length, context) : null)
-            ?? ReserveQuotaForMessages(topic, request, context);
+            ?? TrimAndCheckQuotaForPublish(topic, request, context);
         if (quotaResult is { } rejection)
         {
             return rejection;
@@ -140,8 +146,8 @@ public sealed partial class TopicTable : IStateFeature
         topic ??= AddNewTopic(Encoding.ASCII.GetString(request.TopicName), retention: default, wallClockMs, context);
         var first = topic.Messages.NextOffset;
         AppendMessages(topic, request, wallClockMs, context);
-        var excess = ComputeRetentionExcess(topic, 0, 0, context.ClusterTimeMs).Messages;
-        if (excess > 0 || topic.Messages.Count == request.CountOrPartIndex)
+        var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages;
+        if (excess > 0 || topic.Messages.Count == request.ItemCountOrPartIndex)
         {
             TrimMessages(topic, excess); // Otherwise the first message is the one that it was.
         }
@@ -163,7 +169,7 @@ public sealed partial class TopicTable : IStateFeature
     {
         var reader = new ByteReader(request.Payload);
         var bytesBefore = topic.Messages.SizeBytes;
-        for (var remaining = request.CountOrPartIndex; remaining > 0; remaining--)
+        for (var remaining = request.ItemCountOrPartIndex; remaining > 0; remaining--)
         {
             TopicCommandFields.ReadMessage(ref reader, out var type, out var data);
             _scratch.Clear();
@@ -176,7 +182,7 @@ public sealed partial class TopicTable : IStateFeature
                 type,
                 data
             );
-            AddToContentHash(topic, ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed));
+            AddToContentHash(topic, IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed));
             topic.Messages.Add(_scratch.WrittenSpan);
         }
 
@@ -190,7 +196,7 @@ public sealed partial class TopicTable : IStateFeature
     private CommandResult CreateOrUpdate(in TopicCommandFields request, long wallClockMs, CommandContext context)
     {
         var name = Encoding.ASCII.GetString(request.TopicName);
-        if (request.CommandSpecificFlag && !context.IsAdminOf(name))
+        if (request.CommandSpecificFlag && !context.HasAdminPermissionOn(name))
         {
             return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
@@ -212,8 +218,8 @@ public sealed partial class TopicTable : IStateFeature
             };
         }
 
-        _contentHash.Replace(ref topic.Row, topic.Row with { Retention = request.Retention });
-        TrimMessages(topic, ComputeRetentionExcess(topic, 0, 0, context.ClusterTimeMs).Messages);
+        _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Retention = request.Retention });
+        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages);
         return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = true };
     }
 
@@ -221,7 +227,7 @@ public sealed partial class TopicTable : IStateFeature
     {
         // The write permission is enough for the topic of a replica. That topic trims only what a checkpoint covers,
         // and a writer can already create topics by publishing, and save checkpoints.
-        if (!retention.RequireCheckpoint && !context.IsAdminOf(name))
+        if (!retention.RequireCheckpoint && !context.HasAdminPermissionOn(name))
         {
             return CommandResult.FromStatus(CommandStatus.Forbidden);
         }
@@ -243,21 +249,29 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         _contentHash.Remove(topic.Row);
-        _contentHash.Remove(topic.HashSum);
-        _quotas.Refund(QuotaResource.Topics, topic.Row.OwnerUserId, MemoryFootprint.ForTopic(topic.Row.Name.Length));
-        foreach (var checkpoint in topic.Checkpoints.Append(topic.PendingCheckpoint).OfType<Checkpoint>())
+        _contentHash.Remove(topic.RecordHashSum);
+        _quotas.SubtractUsage(
+            QuotaResource.Topics,
+            topic.Row.OwnerUserId,
+            MemoryFootprint.ForTopic(topic.Row.Name.Length)
+        );
+        foreach (var checkpoint in topic.Checkpoints.Append(topic.UploadingCheckpoint).OfType<Checkpoint>())
         {
             RefundCheckpointQuota(topic, checkpoint);
         }
 
-        foreach (var (owner, bytes) in topic.BytesByOwner)
+        foreach (var (owner, bytes) in topic.SizeBytesByOwnerUserId)
         {
-            _quotas.Refund(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
+            _quotas.SubtractUsage(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
         }
 
         foreach (var (name, consumer) in topic.Consumers)
         {
-            _quotas.Refund(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
+            _quotas.SubtractUsage(
+                QuotaResource.Consumers,
+                consumer.OwnerUserId,
+                MemoryFootprint.ForConsumer(name.Length)
+            );
         }
 
         _trimmableTopicNames.Remove(topic.Row.Name);
@@ -274,7 +288,7 @@ public sealed partial class TopicTable : IStateFeature
     /// <summary>Creates a consumer, moves its cursor, or removes it if the offset is 0.</summary>
     private CommandResult SetConsumerOffset(Topic topic, in TopicCommandFields request, CommandContext context)
     {
-        if (request.Offset > topic.Messages.NextOffset)
+        if (request.MessageOffset > topic.Messages.NextOffset)
         {
             return CommandResult.FromStatus(CommandStatus.MessageNotFound); // The consumer would skip messages that are not published yet.
         }
@@ -282,7 +296,7 @@ public sealed partial class TopicTable : IStateFeature
         var name = Encoding.ASCII.GetString(request.ConsumerName);
         if (!topic.Consumers.TryGetValue(name, out var consumer))
         {
-            if (request.Offset == 0)
+            if (request.MessageOffset == 0)
             {
                 return CommandResult.FromStatus(CommandStatus.MessageNotFound);
             }
@@ -295,21 +309,21 @@ public sealed partial class TopicTable : IStateFeature
                 return rejection;
             }
 
-            AddConsumer(topic, name, new ConsumerState(request.Offset, context.OwnerUserId));
+            AddConsumer(topic, name, new ConsumerState(request.MessageOffset, context.OwnerUserId));
             return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
-        if (!request.CommandSpecificFlag && request.Offset <= consumer.NextOffset && request.Offset > 0)
+        if (!request.CommandSpecificFlag && request.MessageOffset <= consumer.NextOffset && request.MessageOffset > 0)
         {
             return CommandResult.FromStatus(CommandStatus.Ok); // An acknowledgment that arrived late.
         }
 
         topic.Consumers.Remove(name);
         RemoveFromContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.Refund(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
-        if (request.Offset > 0)
+        _quotas.SubtractUsage(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
+        if (request.MessageOffset > 0)
         {
-            AddConsumer(topic, name, consumer with { NextOffset = request.Offset });
+            AddConsumer(topic, name, consumer with { NextOffset = request.MessageOffset });
         }
 
         return CommandResult.FromStatus(CommandStatus.Ok);
@@ -319,7 +333,7 @@ public sealed partial class TopicTable : IStateFeature
     {
         topic.Consumers.Add(name, consumer);
         AddToContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.Charge(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
+        _quotas.AddUsage(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
     }
 
     private CommandStatus SkipMessage(Topic topic, long offset)
@@ -329,7 +343,7 @@ public sealed partial class TopicTable : IStateFeature
             return CommandStatus.MessageNotFound;
         }
 
-        if (topic.Checkpoints.Count > 0 && offset <= topic.Checkpoints[^1].Offset)
+        if (topic.Checkpoints.Count > 0 && offset <= topic.Checkpoints[^1].LastCoveredOffset)
         {
             return topic.SkippedOffsets.Contains(offset) ? CommandStatus.Ok : CommandStatus.CheckpointOutdated; // A replica has applied it.
         }
@@ -345,12 +359,12 @@ public sealed partial class TopicTable : IStateFeature
 
     private CommandResult AddCheckpointPart(Topic topic, in TopicCommandFields request, CommandContext context)
     {
-        var pendingUpload = request.CountOrPartIndex == 0 ? null : topic.PendingCheckpoint;
+        var pendingUpload = request.ItemCountOrPartIndex == 0 ? null : topic.UploadingCheckpoint;
         if (
-            request.CountOrPartIndex > 0
+            request.ItemCountOrPartIndex > 0
             && (
-                pendingUpload?.UploadId != request.UploadId
-                || pendingUpload.PartRecords.Count != request.CountOrPartIndex
+                pendingUpload?.UploadId != request.CheckpointUploadId
+                || pendingUpload.PartRecords.Count != request.ItemCountOrPartIndex
             )
         )
         {
@@ -376,7 +390,7 @@ public sealed partial class TopicTable : IStateFeature
             return tooManyParts;
         }
 
-        if (pendingUpload is null && topic.PendingCheckpoint is { } abandoned)
+        if (pendingUpload is null && topic.UploadingCheckpoint is { } abandoned)
         {
             // Part 0 replaces the unfinished upload, which frees the parts that this user sent.
             bytes -= abandoned
@@ -406,85 +420,87 @@ public sealed partial class TopicTable : IStateFeature
 
         var record = Checkpoint.CreatePartRecord(
             _scratch,
-            request.UploadId,
-            request.CountOrPartIndex,
+            request.CheckpointUploadId,
+            request.ItemCountOrPartIndex,
             context.OwnerUserId,
             request.Payload
         );
-        AddCheckpointPart(topic, request.UploadId, record);
+        AddCheckpointPart(topic, request.CheckpointUploadId, record);
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
     private void AddCheckpointPart(Topic topic, ulong uploadId, byte[] record)
     {
-        topic.PendingCheckpoint ??= new Checkpoint(uploadId, Offset: 0);
-        AddToContentHash(topic, topic.PendingCheckpoint.AddPart(record, topic.HashSeed));
+        topic.UploadingCheckpoint ??= new Checkpoint(uploadId, LastCoveredOffset: 0);
+        AddToContentHash(topic, topic.UploadingCheckpoint.AddPart(record, topic.HashSeed));
         ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(record), record.Length);
-        _quotas.Charge(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(record), MemoryFootprint.PerCheckpointPart);
+        _quotas.AddUsage(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(record), MemoryFootprint.PerCheckpointPart);
     }
 
     private CommandStatus SealCheckpoint(Topic topic, in TopicCommandFields request, long timeMs)
     {
         if (
-            topic.PendingCheckpoint is not { } upload
-            || upload.UploadId != request.UploadId
-            || upload.PartRecords.Count != request.CountOrPartIndex
+            topic.UploadingCheckpoint is not { } upload
+            || upload.UploadId != request.CheckpointUploadId
+            || upload.PartRecords.Count != request.ItemCountOrPartIndex
         )
         {
             return CommandStatus.CheckpointIncomplete;
         }
 
-        if (request.Offset > topic.LastOffset)
+        if (request.MessageOffset > topic.LastOffset)
         {
             return CommandStatus.MessageNotFound;
         }
 
-        if (topic.Checkpoints.Count > 0 && request.Offset <= topic.Checkpoints[^1].Offset)
+        if (topic.Checkpoints.Count > 0 && request.MessageOffset <= topic.Checkpoints[^1].LastCoveredOffset)
         {
             DiscardPendingCheckpoint(topic);
-            return request.Offset == topic.Checkpoints[^1].Offset ? CommandStatus.Ok : CommandStatus.CheckpointOutdated; // The same one, sent again.
+            return request.MessageOffset == topic.Checkpoints[^1].LastCoveredOffset
+                ? CommandStatus.Ok
+                : CommandStatus.CheckpointOutdated; // The same one, sent again.
         }
 
-        if (request.Offset < topic.Messages.FirstOffset - 1)
+        if (request.MessageOffset < topic.Messages.FirstOffset - 1)
         {
             return CommandStatus.MessageNotFound; // Whoever started from it would miss the messages that went behind it.
         }
 
-        SealCheckpoint(topic, upload, request.Offset);
+        SealCheckpoint(topic, upload, request.MessageOffset);
         if (topic.Checkpoints.Count > 2)
         {
             var oldest = topic.Checkpoints[0];
             topic.Checkpoints.RemoveAt(0);
-            RemoveFromContentHash(topic, oldest.HashSum + ComputeRecordHash(topic, oldest));
+            RemoveFromContentHash(topic, oldest.PartHashSum + ComputeRecordHash(topic, oldest));
             RefundCheckpointQuota(topic, oldest);
         }
 
-        TrimMessages(topic, ComputeRetentionExcess(topic, 0, 0, timeMs).Messages);
+        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, timeMs).Messages);
         return CommandStatus.Ok;
     }
 
     private void SealCheckpoint(Topic topic, Checkpoint upload, long offset)
     {
-        var @sealed = upload with { Offset = offset };
+        var @sealed = upload with { LastCoveredOffset = offset };
         topic.Checkpoints.Add(@sealed);
-        topic.PendingCheckpoint = null;
+        topic.UploadingCheckpoint = null;
         AddToContentHash(topic, ComputeRecordHash(topic, @sealed));
     }
 
     private void DiscardPendingCheckpoint(Topic topic)
     {
-        if (topic.PendingCheckpoint is { } upload)
+        if (topic.UploadingCheckpoint is { } upload)
         {
-            RemoveFromContentHash(topic, upload.HashSum);
+            RemoveFromContentHash(topic, upload.PartHashSum);
             RefundCheckpointQuota(topic, upload);
-            topic.PendingCheckpoint = null;
+            topic.UploadingCheckpoint = null;
         }
     }
 
     /// <summary>
     /// How many of the first messages the topic's limits let go when so much is added; the newest one stays.
     /// </summary>
-    private static (int Messages, long TotalSizeBytes) ComputeRetentionExcess(
+    private static (int Messages, long TotalSizeBytes) CountMessagesExceedingRetention(
         Topic topic,
         int added,
         long addedBytes,
@@ -525,17 +541,21 @@ public sealed partial class TopicTable : IStateFeature
 
     /// <summary>Checks that new messages fit the quota. What retention would trim for them counts as free.</summary>
     /// <returns>The result that rejects the command, or null if the messages fit.</returns>
-    private CommandResult? ReserveQuotaForMessages(Topic? topic, in TopicCommandFields request, CommandContext context)
+    private CommandResult? TrimAndCheckQuotaForPublish(
+        Topic? topic,
+        in TopicCommandFields request,
+        CommandContext context
+    )
     {
-        long bytes = request.Payload.Length + (request.CountOrPartIndex * StoredMessage.MaxHeaderBytes);
+        long bytes = request.Payload.Length + (request.ItemCountOrPartIndex * StoredMessage.MaxHeaderBytes);
         if (topic is null)
         {
             return TrimToFitQuota(topic, bytes, context);
         }
 
-        var (excess, freed) = ComputeRetentionExcess(
+        var (excess, freed) = CountMessagesExceedingRetention(
             topic,
-            request.CountOrPartIndex,
+            request.ItemCountOrPartIndex,
             request.Payload.Length,
             context.ClusterTimeMs
         );
@@ -546,7 +566,7 @@ public sealed partial class TopicTable : IStateFeature
         }
 
         // Trimming another user's messages frees the cluster's quota, but not this user's share.
-        var ownBytes = bytes - CountBytesOwnedBy(context.OwnerUserId, topic, excess);
+        var ownBytes = bytes - CountOwnedBytesInOldestMessages(context.OwnerUserId, topic, excess);
         if (
             _quotas.CheckUserQuota(QuotaResource.Messages, context.User, MemoryFootprint.ForMessages(ownBytes)) is
             { } rejection
@@ -559,7 +579,7 @@ public sealed partial class TopicTable : IStateFeature
     }
 
     /// <summary>Returns the bytes that an owner has among the oldest messages of a topic.</summary>
-    private static long CountBytesOwnedBy(ulong owner, Topic topic, int messageCount)
+    private static long CountOwnedBytesInOldestMessages(ulong owner, Topic topic, int messageCount)
     {
         long bytes = 0;
         for (var offset = topic.Messages.FirstOffset; offset < topic.Messages.FirstOffset + messageCount; offset++)
@@ -588,7 +608,7 @@ public sealed partial class TopicTable : IStateFeature
                 isTrimmable
                 && (
                     !rejection.IsUserQuotaExceeded
-                    || CountBytesOwnedBy(context.OwnerUserId, topic!, messageCount: 1) > 0
+                    || CountOwnedBytesInOldestMessages(context.OwnerUserId, topic!, messageCount: 1) > 0
                 )
             )
             {
@@ -614,10 +634,10 @@ public sealed partial class TopicTable : IStateFeature
     /// <summary>Accounts for messages or checkpoint parts that were added, or removed if negative.</summary>
     private void ChargeMessageQuota(Topic topic, ulong owner, long bytes)
     {
-        _quotas.Charge(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
-        if ((CollectionsMarshal.GetValueRefOrAddDefault(topic.BytesByOwner, owner, out _) += bytes) == 0)
+        _quotas.AddUsage(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
+        if ((CollectionsMarshal.GetValueRefOrAddDefault(topic.SizeBytesByOwnerUserId, owner, out _) += bytes) == 0)
         {
-            topic.BytesByOwner.Remove(owner);
+            topic.SizeBytesByOwnerUserId.Remove(owner);
         }
     }
 
@@ -626,7 +646,11 @@ public sealed partial class TopicTable : IStateFeature
         foreach (var part in checkpoint.PartRecords)
         {
             ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(part), -part.Length);
-            _quotas.Refund(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(part), MemoryFootprint.PerCheckpointPart);
+            _quotas.SubtractUsage(
+                QuotaResource.Topics,
+                Checkpoint.ReadOwnerUserId(part),
+                MemoryFootprint.PerCheckpointPart
+            );
         }
     }
 
@@ -636,7 +660,7 @@ public sealed partial class TopicTable : IStateFeature
         for (var remaining = count; remaining > 0; remaining--)
         {
             var record = log[log.FirstOffset].Span;
-            RemoveFromContentHash(topic, ContentHash.Compute(record, topic.HashSeed));
+            RemoveFromContentHash(topic, IncrementalStateHash.ComputeRecordHash(record, topic.HashSeed));
             ChargeMessageQuota(topic, StoredMessage.ReadOwnerUserId(record), -record.Length);
             if (topic.SkippedOffsets.Remove(log.FirstOffset))
             {
@@ -648,7 +672,13 @@ public sealed partial class TopicTable : IStateFeature
 
         if (count > 0)
         {
-            _contentHash.Replace(ref topic.Row, topic.Row with { FirstOffset = log.FirstOffset });
+            _contentHash.ReplaceRecordAndUpdateHash(
+                ref topic.Row,
+                topic.Row with
+                {
+                    FirstRetainedOffset = log.FirstOffset,
+                }
+            );
         }
 
         UpdateTrimSchedule(topic);
@@ -665,9 +695,12 @@ public sealed partial class TopicTable : IStateFeature
             canTrim && topic.Checkpoints.Count > 0
                 ? _trimmableTopicNames.Add(topic.Row.Name)
                 : _trimmableTopicNames.Remove(topic.Row.Name);
-        ExpiryEntry? expiry =
+        ExpiryQueueEntry? expiry =
             canTrim && maxAgeMs > 0
-                ? new ExpiryEntry(StoredMessage.ReadClusterTimeMs(log[log.FirstOffset].Span) + maxAgeMs, topic.Row.Name)
+                ? new ExpiryQueueEntry(
+                    StoredMessage.ReadClusterTimeMs(log[log.FirstOffset].Span) + maxAgeMs,
+                    topic.Row.Name
+                )
                 : null;
         if (expiry == topic.NextMessageExpiry)
         {
@@ -691,8 +724,8 @@ public sealed partial class TopicTable : IStateFeature
         Add(
             new TopicRow(
                 name,
-                TopicIds.Create(context.Position, wallClockMs),
-                FirstOffset: 1,
+                TopicIds.Create(context.LogPosition, wallClockMs),
+                FirstRetainedOffset: 1,
                 retention,
                 context.OwnerUserId
             )
@@ -703,8 +736,8 @@ public sealed partial class TopicTable : IStateFeature
         var topic = new Topic(row);
         _topics.Add(row.Name, topic);
         _contentHash.Add(row);
-        _quotas.Charge(QuotaResource.Topics, row.OwnerUserId, MemoryFootprint.ForTopic(row.Name.Length));
-        topic.Messages.SetFirstOffset(row.FirstOffset);
+        _quotas.AddUsage(QuotaResource.Topics, row.OwnerUserId, MemoryFootprint.ForTopic(row.Name.Length));
+        topic.Messages.SetFirstOffset(row.FirstRetainedOffset);
         _changedTopicNames.Add(row.Name);
         return topic;
     }
@@ -712,13 +745,13 @@ public sealed partial class TopicTable : IStateFeature
     private void AddToContentHash(Topic topic, ulong hashSum)
     {
         _contentHash.Add(hashSum);
-        topic.HashSum += hashSum;
+        topic.RecordHashSum += hashSum;
     }
 
     private void RemoveFromContentHash(Topic topic, ulong hashSum)
     {
         _contentHash.Remove(hashSum);
-        topic.HashSum -= hashSum;
+        topic.RecordHashSum -= hashSum;
     }
 
     /// <summary>Keeps a key for as long as sequences do by default; 0 when there is none.</summary>
@@ -740,7 +773,7 @@ public sealed partial class TopicTable : IStateFeature
             topic.GetOrCreateIdempotencyKeys(),
             IdempotencyRecord.Create(
                 _scratch,
-                RecordKind.TopicKey,
+                RecordKind.TopicIdempotencyKey,
                 key,
                 new RequestFingerprint(digest),
                 first,
@@ -768,18 +801,18 @@ public sealed partial class TopicTable : IStateFeature
     private ulong ComputeRecordHash(Topic topic, string name, ConsumerState consumer)
     {
         TopicsSnapshotSection.WriteConsumer(_scratch, name, consumer);
-        return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
+        return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 
     private ulong ComputeRecordHash(Topic topic, long skipped)
     {
         TopicsSnapshotSection.WriteSkippedOffset(_scratch, skipped);
-        return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
+        return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 
     private ulong ComputeRecordHash(Topic topic, Checkpoint checkpoint)
     {
         TopicsSnapshotSection.WriteCheckpointSeal(_scratch, checkpoint);
-        return ContentHash.Compute(_scratch.WrittenSpan, topic.HashSeed);
+        return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 }

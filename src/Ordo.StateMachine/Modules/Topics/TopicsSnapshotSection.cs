@@ -9,7 +9,7 @@ internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.TopicSnap
 {
     private readonly ByteWriter _scratch = new();
 
-    public RecordKind Kind => RecordKind.Topic;
+    public RecordKind FirstRecordKind => RecordKind.Topic;
 
     /// <summary>Writes each topic, and behind it all that belongs to it.</summary>
     public void WriteTo(StateSnapshotWriter writer)
@@ -59,7 +59,7 @@ internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.TopicSnap
         writer.Clear();
         writer.WriteByte((byte)RecordKind.CheckpointSeal);
         writer.WriteUInt64(checkpoint.UploadId);
-        writer.WriteUInt64((ulong)checkpoint.Offset);
+        writer.WriteUInt64((ulong)checkpoint.LastCoveredOffset);
     }
 
     private void WriteCheckpoint(StateSnapshotWriter writer, ulong seed, Checkpoint checkpoint, byte[][] parts)
@@ -69,7 +69,7 @@ internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.TopicSnap
             writer.WriteRecord(part, seed);
         }
 
-        if (checkpoint.Offset > 0)
+        if (checkpoint.LastCoveredOffset > 0)
         {
             WriteCheckpointSeal(_scratch, checkpoint);
             writer.WriteRecord(_scratch.WrittenSpan, seed);
@@ -97,7 +97,7 @@ internal sealed class TopicsSnapshotSection(List<TopicsSnapshotSection.TopicSnap
                 [.. topic.SkippedOffsets],
                 [
                     .. topic
-                        .Checkpoints.Append(topic.PendingCheckpoint)
+                        .Checkpoints.Append(topic.UploadingCheckpoint)
                         .OfType<Checkpoint>()
                         .Select(checkpoint => (checkpoint, checkpoint.PartRecords.ToArray())),
                 ]

@@ -19,9 +19,9 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
     private readonly HashSet<RingId> _joiningNodeIds = [];
 
     /// <summary>The exclusive start of the node's complete range.</summary>
-    private RingId _rangeStart = context.Self.Id;
+    private RingId _fullOwnedRangeStart = context.Self.Id;
 
-    private Instant _confirmAt = Instant.DistantPast;
+    private Instant _confirmFullRangeAt = Instant.DistantPast;
 
     /// <summary>The exclusive start of the confirmed part. It never lies before the start of the range.</summary>
     public RingId Start { get; private set; } = context.Self.Id;
@@ -41,29 +41,32 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
     }
 
     /// <summary>Follows a change of the range. The confirmed part shrinks with the range, but does not grow.</summary>
-    public void OnRangeMoved(RingId rangeStart)
+    public void OnOwnedRangeStartChanged(RingId rangeStart)
     {
-        if (IsShorterRange(_rangeStart, rangeStart))
+        if (IsShorterRange(_fullOwnedRangeStart, rangeStart))
         {
             PostponeConfirmation();
         }
 
-        _rangeStart = rangeStart;
-        _joiningNodeIds.RemoveWhere(joiner => !joiner.IsBetween(rangeStart, context.Self.Id));
+        _fullOwnedRangeStart = rangeStart;
+        _joiningNodeIds.RemoveWhere(joiner => !joiner.IsStrictlyBetween(rangeStart, context.Self.Id));
         Start = GetShorterRangeStart(Start, rangeStart);
     }
 
     /// <summary>Sets the confirmed part to what a successor or the registry has reported.</summary>
-    public void Reset(RingId start)
+    public void ResetStart(RingId start)
     {
-        Start = GetShorterRangeStart(start, _rangeStart);
+        Start = GetShorterRangeStart(start, _fullOwnedRangeStart);
         PostponeConfirmation();
     }
 
     /// <summary>Records a joining node. It may consider itself a member before this node has accepted it.</summary>
     public void OnNodeJoining(RingId joiner)
     {
-        if (joiner.IsBetween(_rangeStart, context.Self.Id) && _joiningNodeIds.Count < ChordOptions.MaxConcurrentJoins)
+        if (
+            joiner.IsStrictlyBetween(_fullOwnedRangeStart, context.Self.Id)
+            && _joiningNodeIds.Count < ChordOptions.MaxConcurrentJoins
+        )
         {
             _joiningNodeIds.Add(joiner);
             PostponeConfirmation();
@@ -71,29 +74,30 @@ internal sealed class ConfirmedKeyRange(NodeContext context)
     }
 
     /// <summary>Adds the confirmed part of a node that has left, unless a gap would remain between the two.</summary>
-    public void OnHandedOver(RingId leavingNode, RingId leavingNodeStart)
+    public void OnRangeReceivedFromLeavingNode(RingId leavingNode, RingId leavingNodeStart)
     {
         _joiningNodeIds.Remove(leavingNode);
         if (leavingNode == Start && IsShorterRange(Start, leavingNodeStart))
         {
-            Start = GetShorterRangeStart(leavingNodeStart, _rangeStart);
+            Start = GetShorterRangeStart(leavingNodeStart, _fullOwnedRangeStart);
         }
     }
 
     /// <summary>Confirms the complete range if it has neither grown nor been joined for a long time.</summary>
-    public void ConfirmIfStable()
+    public void ConfirmFullRangeIfStable()
     {
-        if (context.Now > _confirmAt)
+        if (context.Now > _confirmFullRangeAt)
         {
-            Start = _rangeStart;
+            Start = _fullOwnedRangeStart;
             _joiningNodeIds.Clear();
         }
     }
 
-    private void PostponeConfirmation() => _confirmAt = context.Now + ConfirmationDelay;
+    private void PostponeConfirmation() => _confirmFullRangeAt = context.Now + ConfirmationDelay;
 
     /// <summary>Compares two ranges that end at this node, given their starts.</summary>
-    private bool IsShorterRange(RingId start, RingId otherStart) => start.IsBetween(otherStart, context.Self.Id);
+    private bool IsShorterRange(RingId start, RingId otherStart) =>
+        start.IsStrictlyBetween(otherStart, context.Self.Id);
 
     private RingId GetShorterRangeStart(RingId start, RingId otherStart) =>
         IsShorterRange(start, otherStart) ? start : otherStart;

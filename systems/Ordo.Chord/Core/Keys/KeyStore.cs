@@ -16,7 +16,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     public long LiveKeyCount { get; private set; }
 
     /// <summary>How many entries there are, removed keys included.</summary>
-    public int Count => _entries.Count;
+    public int EntryCountWithTombstones => _entries.Count;
 
     /// <summary>What the entries take, in bytes.</summary>
     public long SizeInBytes { get; private set; }
@@ -29,7 +29,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
 
     /// <summary>The entry of a name; null when there is none.</summary>
     public StoreEntry? Find(EntryName name) =>
-        _entries.TryGetValue(CreateSearchEntry(name), out var entry) ? entry : null;
+        _entries.TryGetValue(CreateSearchKeyEntry(name), out var entry) ? entry : null;
 
     /// <summary>Takes an entry when it is newer than what is there.</summary>
     /// <returns>Null when it was taken or is the one that is there; else the newer one that stays.</returns>
@@ -184,9 +184,9 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     {
         var low =
             after is { } name && EntryNameComparer.Compare(name, minEntry.Name) >= 0
-                ? CreateSearchEntry(name)
+                ? CreateSearchKeyEntry(name)
                 : minEntry;
-        var high = EntryNameComparer.Compare(last, maxEntry.Name) < 0 ? CreateSearchEntry(last) : maxEntry;
+        var high = EntryNameComparer.Compare(last, maxEntry.Name) < 0 ? CreateSearchKeyEntry(last) : maxEntry;
         if (EntryNameComparer.Compare(low.Name, high.Name) > 0)
         {
             yield break;
@@ -204,7 +204,7 @@ internal sealed class KeyStore(TimeSpan tombstoneRetention)
     /// <summary>Comes after every key of its place.</summary>
     private static string MaxKeySentinel { get; } = new('\uffff', 1);
 
-    private static StoreEntry CreateSearchEntry(EntryName name) => new(name, null, default, []);
+    private static StoreEntry CreateSearchKeyEntry(EntryName name) => new(name, null, default, []);
 
     /// <summary>
     /// By place, then by key; the entry without a key comes first, and <see cref="MaxKeySentinel"/> itself last of all.

@@ -43,7 +43,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
         _syncedRangeStart is { } from && (from == Start || Start.IsInRange(from, context.Self.Id));
 
     /// <summary>Whether the node has what others may hold of a place it owns.</summary>
-    public bool IsSynced(RingId id) => _syncedRangeStart is { } from && id.IsInRange(from, context.Self.Id);
+    public bool IsKeyIdSynced(RingId id) => _syncedRangeStart is { } from && id.IsInRange(from, context.Self.Id);
 
     /// <summary>Whether the successor agreed lately enough.</summary>
     public bool HasLease => context.Now <= _leaseExpiresAt;
@@ -70,7 +70,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
         }
 
         Start = start;
-        ConfirmedRange.OnRangeMoved(start);
+        ConfirmedRange.OnOwnedRangeStartChanged(start);
         Version++;
     }
 
@@ -100,7 +100,7 @@ internal sealed class OwnedKeyRange(NodeContext context)
     /// The successor that agreed does not answer: what it knows and this node does not is no longer known to be
     /// nothing.
     /// </summary>
-    public void OnSuccessorLost()
+    public void ExpireLeaseIfNotFullySynced()
     {
         if (!IsFullySynced && _leaseExpiresAt != Instant.DistantFuture)
         {

@@ -48,7 +48,10 @@ internal static class RangeSplitter
                 index++;
             }
 
-            digests[index] = new RangeDigest(digests[index].Count + 1, digests[index].HashSum + entry.GetHash());
+            digests[index] = new RangeDigest(
+                digests[index].Count + 1,
+                digests[index].HashSum + entry.GetKeyAndVersionHash()
+            );
         }
 
         return digests;

@@ -41,10 +41,10 @@ internal sealed class RangeSync(
     /// <summary>How many bytes of entries go into one message, unless a single one is larger.</summary>
     public const int MaxBytesPerMessage = 512 * 1024;
 
-    private readonly Queue<(RingId From, RingId To, bool AssignsReplica)> _pendingRanges = new();
+    private readonly Queue<(RingId From, RingId To, bool AssignsReplica)> _rangesToCompare = new();
     private readonly List<EntryName> _entryNamesToFetch = [];
     private readonly List<StoreEntry> _entriesToPush = [];
-    private bool _isComplete = true;
+    private bool _allRequestsSucceeded = true;
     private bool _isPeerFull;
     private bool _hasFetchedEntries;
     private RingId? _replicaRangeStart;
@@ -53,16 +53,16 @@ internal sealed class RangeSync(
     {
         var assignsReplica = mode == RangeSyncMode.Replicate;
         _replicaRangeStart = assignsReplica ? from : null;
-        _pendingRanges.Enqueue((from, to, assignsReplica));
-        SendNextRequest();
+        _rangesToCompare.Enqueue((from, to, assignsReplica));
+        SendNextRequestOrFinish();
     }
 
     /// <summary>
     /// Sends the next request. Known differences are resolved first, which keeps the pending lists short.
     /// </summary>
-    private void SendNextRequest()
+    private void SendNextRequestOrFinish()
     {
-        if (!_isComplete)
+        if (!_allRequestsSucceeded)
         {
             callback(new RangeSyncResult(IsComplete: false, _isPeerFull, _hasFetchedEntries));
         }
@@ -74,7 +74,7 @@ internal sealed class RangeSync(
         {
             PushEntries();
         }
-        else if (_pendingRanges.TryDequeue(out var next))
+        else if (_rangesToCompare.TryDequeue(out var next))
         {
             CompareRange(next.From, next.To, next.AssignsReplica);
         }
@@ -89,11 +89,11 @@ internal sealed class RangeSync(
         var digests = RangeSplitter.ComputeDigests(store, from, to);
         requests.Send(
             peer,
-            requestId => new CompareRequest(requestId, from, to, digests, assignsReplica),
+            requestId => new CompareDigestsRequest(requestId, from, to, digests, assignsReplica),
             response =>
             {
-                _isComplete = response is CompareResponse;
-                if (response is CompareResponse compared)
+                _allRequestsSucceeded = response is CompareDigestsResponse;
+                if (response is CompareDigestsResponse compared)
                 {
                     var subranges = RangeSplitter.Split(from, to);
                     foreach (var difference in compared.Differences)
@@ -102,27 +102,32 @@ internal sealed class RangeSync(
                         if (isValid && (mode != RangeSyncMode.Handover || digests[difference.SubrangeIndex].Count > 0))
                         {
                             var (start, end) = subranges[difference.SubrangeIndex];
-                            ReconcileSubrange(start, end, difference, isIndivisible: subranges.Count == 1);
+                            QueueWorkForDifferingSubrange(start, end, difference, isIndivisible: subranges.Count == 1);
                         }
                     }
                 }
 
-                SendNextRequest();
+                SendNextRequestOrFinish();
             }
         );
     }
 
-    private void ReconcileSubrange(RingId from, RingId to, SubrangeDifference difference, bool isIndivisible)
+    private void QueueWorkForDifferingSubrange(
+        RingId from,
+        RingId to,
+        SubrangeDifference difference,
+        bool isIndivisible
+    )
     {
-        if (difference.Summaries is null)
+        if (difference.EntrySummaries is null)
         {
-            _isComplete &= !isIndivisible; // A range that cannot be subdivided makes this response invalid.
-            _pendingRanges.Enqueue((from, to, false));
+            _allRequestsSucceeded &= !isIndivisible; // A range that cannot be subdivided makes this response invalid.
+            _rangesToCompare.Enqueue((from, to, false));
             return;
         }
 
         var peerVersions = new Dictionary<EntryName, EntryVersion>();
-        foreach (var summary in difference.Summaries)
+        foreach (var summary in difference.EntrySummaries)
         {
             peerVersions[summary.Name] = summary.Version;
             var isNewer = store.Find(summary.Name) is not { } local || local.Version < summary.Version;
@@ -149,11 +154,11 @@ internal sealed class RangeSync(
         var names = _entryNamesToFetch.GetRange(0, GetFetchBatchSize());
         requests.Send(
             peer,
-            requestId => new FetchRequest(requestId, names),
+            requestId => new FetchEntriesRequest(requestId, names),
             response =>
             {
-                _isComplete = response is FetchResponse;
-                if (response is FetchResponse fetched)
+                _allRequestsSucceeded = response is FetchEntriesResponse;
+                if (response is FetchEntriesResponse fetched)
                 {
                     MergeEntries(fetched.Entries);
                     var processedCount =
@@ -163,7 +168,7 @@ internal sealed class RangeSync(
                     _entryNamesToFetch.RemoveRange(0, processedCount > 0 ? processedCount : names.Count);
                 }
 
-                SendNextRequest();
+                SendNextRequestOrFinish();
             }
         );
     }
@@ -192,7 +197,7 @@ internal sealed class RangeSync(
         _entriesToPush.RemoveRange(0, batch.Count);
         requests.Send(
             peer,
-            requestId => new StoreRequest(
+            requestId => new StoreEntriesRequest(
                 requestId,
                 batch,
                 _replicaRangeStart,
@@ -200,18 +205,18 @@ internal sealed class RangeSync(
             ),
             response =>
             {
-                _isComplete = response is StoreResponse;
-                if (response is StoreResponse storeResponse)
+                _allRequestsSucceeded = response is StoreEntriesResponse;
+                if (response is StoreEntriesResponse storeResponse)
                 {
                     MergeEntries(storeResponse.NewerEntries);
-                    if (storeResponse.IsFull)
+                    if (storeResponse.IsResponderStoreFull)
                     {
                         _isPeerFull = true;
                         _entriesToPush.Clear();
                     }
                 }
 
-                SendNextRequest();
+                SendNextRequestOrFinish();
             }
         );
     }

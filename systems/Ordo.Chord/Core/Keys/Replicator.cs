@@ -26,22 +26,22 @@ internal sealed class Replicator(
     KeyStore store
 )
 {
-    private const int MaxSummariesPerSubrange = 256;
+    private const int MaxEntrySummariesPerSubrange = 256;
 
     /// <summary>
     /// The total length of the keys summarized for one part. All sixteen parts together must fit into one message.
     /// </summary>
-    private const int MaxSummaryChars = 64 * 1024;
+    private const int MaxSummaryKeyCharsPerSubrange = 64 * 1024;
 
     /// <summary>
     /// How many entries are sent to a classic node at a time. Each needs a call, and all must end within one timeout.
     /// </summary>
     private const int MaxLegacyBatchSize = 16;
 
-    private readonly ReplicaAssignments _replicaAssignments = new(context);
+    private readonly HeldReplicaRanges _heldReplicaRanges = new(context);
 
     /// <summary>Counts the times that entries in this node's range arrived from other nodes.</summary>
-    private int _importCount;
+    private int _receivedEntriesChangeCounter;
 
     /// <summary>The last <see cref="CurrentChangeCounters"/> in which all holders were known to have the whole range.</summary>
     private (int Range, int Successors, int Imports)? _changeCountersAtLastSync;
@@ -49,7 +49,7 @@ internal sealed class Replicator(
     private bool _isSyncing;
     private bool _mustSyncAgain;
     private bool _isMovingStrayEntries;
-    private Instant _moveStrayEntriesAfter = Instant.DistantFuture;
+    private Instant _earliestStrayEntryMoveAt = Instant.DistantFuture;
     private Instant _lastTimeWithoutStrayEntries;
 
     /// <summary>
@@ -59,7 +59,7 @@ internal sealed class Replicator(
 
     /// <summary>Changes whenever the holders may lack entries of this node's range.</summary>
     private (int Range, int Successors, int Imports) CurrentChangeCounters =>
-        (range.Version, membership.SuccessorListVersion, _importCount);
+        (range.Version, membership.SuccessorListVersion, _receivedEntriesChangeCounter);
 
     /// <summary>
     /// The nodes that replicate this node's range. They are its first successors on distinct other hosts.
@@ -98,7 +98,7 @@ internal sealed class Replicator(
     /// Compares the whole range with <see cref="GetSyncPeers"/>. Once all have responded, the range is settled, which means
     /// that this node has the newest version of every key in it.
     /// </summary>
-    public void SyncRange()
+    public void SyncOwnedRangeWithPeers()
     {
         if (_isSyncing)
         {
@@ -130,7 +130,7 @@ internal sealed class Replicator(
             {
                 allResponded &= result.IsComplete;
                 allStored &= result.IsComplete && !result.IsPeerFull;
-                _importCount += result.HasFetchedEntries ? 1 : 0;
+                _receivedEntriesChangeCounter += result.HasFetchedEntries ? 1 : 0;
                 if (--pending == 0)
                 {
                     _changeCountersAtLastSync = allStored ? version : null;
@@ -141,9 +141,9 @@ internal sealed class Replicator(
     }
 
     /// <summary>Stores replicas from an owner, strays that this node owns, or the entries of a leaving node.</summary>
-    public void HandleStoreRequest(NodeRef from, StoreRequest request)
+    public void HandleStoreRequest(NodeRef from, StoreEntriesRequest request)
     {
-        AssignReplicaRange(from, request.ReplicaRangeStart);
+        RecordHeldReplicaRange(from, request.ReplicaRangeStart);
         var newer = new List<StoreEntry>();
         var newerBytes = 0;
         var isFull = false;
@@ -166,7 +166,7 @@ internal sealed class Replicator(
                 store.MergeEntry(entry, context.Now);
                 if (range.Owns(entry.Name.KeyId))
                 {
-                    _importCount++;
+                    _receivedEntriesChangeCounter++;
                     HasUnreplicatedEntries = true;
                 }
             }
@@ -183,11 +183,17 @@ internal sealed class Replicator(
 
         context.Send(
             from,
-            new StoreResponse(request.RequestId, newer, range.Start, isFull, MustKeepCopies: !IsRangeReplicated())
+            new StoreEntriesResponse(
+                request.RequestId,
+                newer,
+                range.Start,
+                isFull,
+                SenderMustKeepCopies: !IsOwnedRangeFullyReplicated()
+            )
         );
     }
 
-    private bool ShouldAcceptEntry(StoreRequest request, StoreEntry entry)
+    private bool ShouldAcceptEntry(StoreEntriesRequest request, StoreEntry entry)
     {
         if (request.IsHandover)
         {
@@ -203,12 +209,12 @@ internal sealed class Replicator(
 
         // A delayed write from a former owner could undo writes that this node has acknowledged since. The sender
         // learns from the range in the response that it no longer owns the key.
-        return !(isOwned && membership.CanRead);
+        return !(isOwned && membership.CanServeReads);
     }
 
     /// <summary>Whether other nodes may delete their strays in this node's range.</summary>
     /// <remarks>A leaving node may have finished its transfer, so it takes no responsibility for more keys.</remarks>
-    private bool IsRangeReplicated() =>
+    private bool IsOwnedRangeFullyReplicated() =>
         membership.State == NodeState.Member
         && (_changeCountersAtLastSync == CurrentChangeCounters || GetReplicaNodes().Count == 0);
 
@@ -222,7 +228,7 @@ internal sealed class Replicator(
     }
 
     /// <summary>Returns the requested entries, up to the size limit of a message.</summary>
-    public void HandleFetchRequest(NodeRef to, FetchRequest fetch)
+    public void HandleFetchRequest(NodeRef to, FetchEntriesRequest fetch)
     {
         var found = new List<StoreEntry>();
         var bytes = 0;
@@ -242,7 +248,7 @@ internal sealed class Replicator(
             }
         }
 
-        context.Send(to, new FetchResponse(fetch.RequestId, found, HasMore: processedCount < fetch.Names.Count));
+        context.Send(to, new FetchEntriesResponse(fetch.RequestId, found, HasMore: processedCount < fetch.Names.Count));
     }
 
     /// <summary>Returns the next page of a range to a joining node.</summary>
@@ -252,13 +258,13 @@ internal sealed class Replicator(
             ? store.GetEntriesAfter(after, fetch.To)
             : store.GetEntriesInRange(fetch.From, fetch.To);
         var page = EntryBatcher.GetFirstBatch(entries, out var hasMore);
-        context.Send(to, new FetchResponse(fetch.RequestId, store.WithTombstoneAge(page, context.Now), hasMore));
+        context.Send(to, new FetchEntriesResponse(fetch.RequestId, store.WithTombstoneAge(page, context.Now), hasMore));
     }
 
     /// <summary>Reports the parts of a range in which the sender's digests differ from the local ones.</summary>
-    public void HandleCompareRequest(NodeRef from, CompareRequest compare)
+    public void HandleCompareRequest(NodeRef from, CompareDigestsRequest compare)
     {
-        AssignReplicaRange(from, compare.AssignsReplica ? compare.From : null);
+        RecordHeldReplicaRange(from, compare.MakesReceiverReplica ? compare.From : null);
         var subranges = RangeSplitter.Split(compare.From, compare.To);
         var digests = RangeSplitter.ComputeDigests(store, compare.From, compare.To);
         var differences = new List<SubrangeDifference>();
@@ -279,25 +285,25 @@ internal sealed class Replicator(
             }
         }
 
-        context.Send(from, new CompareResponse(compare.RequestId, differences));
+        context.Send(from, new CompareDigestsResponse(compare.RequestId, differences));
     }
 
     /// <summary>Offers strays to their owners, one message at a time.</summary>
     public void MoveStrayEntriesToOwners()
     {
-        _replicaAssignments.RemoveExpired();
+        _heldReplicaRanges.RemoveExpired();
         store.PurgeTombstones(context.Now);
         if (_isMovingStrayEntries)
         {
             return;
         }
 
-        if (!membership.IsOnRing || table.Successors.Count == 0 || _moveStrayEntriesAfter == Instant.DistantFuture)
+        if (!membership.IsOnRing || table.Successors.Count == 0 || _earliestStrayEntryMoveAt == Instant.DistantFuture)
         {
             // The owners have not yet had time to tell this node which ranges it holds.
-            (_lastTimeWithoutStrayEntries, _moveStrayEntriesAfter) = (
+            (_lastTimeWithoutStrayEntries, _earliestStrayEntryMoveAt) = (
                 context.Now,
-                context.Now + _replicaAssignments.TimeToLive
+                context.Now + _heldReplicaRanges.TimeToLive
             );
             return;
         }
@@ -311,7 +317,7 @@ internal sealed class Replicator(
         {
             DeleteAllStrayEntries();
         }
-        else if (context.Now >= _moveStrayEntriesAfter)
+        else if (context.Now >= _earliestStrayEntryMoveAt)
         {
             _isMovingStrayEntries = true;
             protocol.FindSuccessor(stray.Name.KeyId, result => SendStrayEntriesToOwner(result.Owner, stray));
@@ -344,13 +350,18 @@ internal sealed class Replicator(
         _isMovingStrayEntries = true;
         requests.Send(
             owner,
-            requestId => new StoreRequest(requestId, batch, ReplicaRangeStart: null),
+            requestId => new StoreEntriesRequest(requestId, batch, ReplicaRangeStart: null),
             response =>
             {
                 _isMovingStrayEntries = false;
                 if (
-                    response is StoreResponse { IsFull: false, MustKeepCopies: false } storeResponse
-                    && DeleteAcceptedStrayEntries(batch, storeResponse.RangeStart, owner.Id)
+                    response
+                        is StoreEntriesResponse
+                        {
+                            IsResponderStoreFull: false,
+                            SenderMustKeepCopies: false
+                        } storeResponse
+                    && DeleteAcceptedStrayEntries(batch, storeResponse.ResponderRangeStart, owner.Id)
                 )
                 {
                     MoveStrayEntriesToOwners();
@@ -408,13 +419,13 @@ internal sealed class Replicator(
     }
 
     private bool IsStrayEntry(StoreEntry entry) =>
-        !range.Owns(entry.Name.KeyId) && !_replicaAssignments.CoversKeyId(entry.Name.KeyId);
+        !range.Owns(entry.Name.KeyId) && !_heldReplicaRanges.CoversKeyId(entry.Name.KeyId);
 
-    private void AssignReplicaRange(NodeRef owner, RingId? from)
+    private void RecordHeldReplicaRange(NodeRef owner, RingId? from)
     {
         if (from is { } start)
         {
-            _replicaAssignments.AssignRange(owner, start);
+            _heldReplicaRanges.AddOrRenewRange(owner, start);
         }
     }
 
@@ -429,7 +440,7 @@ internal sealed class Replicator(
         if (_mustSyncAgain)
         {
             _mustSyncAgain = false;
-            SyncRange();
+            SyncOwnedRangeWithPeers();
         }
     }
 
@@ -437,7 +448,7 @@ internal sealed class Replicator(
     private bool IsTooLargeToSummarize(RangeDigest digest, RingId from, RingId to)
     {
         var bytes = 0L;
-        if (digest.Count <= MaxSummariesPerSubrange)
+        if (digest.Count <= MaxEntrySummariesPerSubrange)
         {
             foreach (var entry in store.GetEntriesInRange(from, to))
             {
@@ -445,7 +456,7 @@ internal sealed class Replicator(
             }
         }
 
-        return digest.Count > MaxSummariesPerSubrange || bytes > MaxSummaryChars;
+        return digest.Count > MaxEntrySummariesPerSubrange || bytes > MaxSummaryKeyCharsPerSubrange;
     }
 
     private List<EntrySummary> GetEntrySummaries(RingId from, RingId to)

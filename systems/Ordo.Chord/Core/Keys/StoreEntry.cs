@@ -58,7 +58,7 @@ internal sealed record StoreEntry(
     /// <summary>What an entry takes in memory beside its key and its text, about.</summary>
     private const int OverheadBytes = 160;
 
-    private ulong _hash;
+    private ulong _cachedHash;
 
     /// <summary>
     /// How long ago the key was removed when this was sent, so that all nodes forget it together; else zero.
@@ -127,9 +127,9 @@ internal sealed record StoreEntry(
     }
 
     /// <summary>A number that differs when the key or its version does. It is computed once.</summary>
-    public ulong GetHash() => _hash != 0 ? _hash : _hash = ComputeHash();
+    public ulong GetKeyAndVersionHash() => _cachedHash != 0 ? _cachedHash : _cachedHash = ComputeKeyAndVersionHash();
 
-    private ulong ComputeHash()
+    private ulong ComputeKeyAndVersionHash()
     {
         var keyId = Name.KeyId;
         var key = Hash64.Compute(

@@ -64,13 +64,13 @@ internal sealed class LeaveProtocol(
     private readonly Dictionary<NodeRef, Instant> _joiningNodeDeadlines = [];
 
     private LeavePhase _phase = LeavePhase.NotStarted;
-    private TimeSpan _timeout;
-    private Instant _deadline = Instant.DistantFuture;
-    private Instant _retryAt = Instant.DistantPast;
+    private TimeSpan _leaveTimeout;
+    private Instant _leaveDeadline = Instant.DistantFuture;
+    private Instant _handoverRetryAt = Instant.DistantPast;
     private Instant _nextSuccessorSearchAt = Instant.DistantPast;
 
     /// <summary>What currently prevents the handover. It is reported if the deadline passes.</summary>
-    private string _blockedReason = "writes or a join were still in progress";
+    private string _handoverBlockedReason = "writes or a join were still in progress";
 
     /// <summary>Whether this node has sent an offer, and its latest offer has not been explicitly rejected.</summary>
     private bool _rangeOfferMayBeAccepted;
@@ -94,12 +94,13 @@ internal sealed class LeaveProtocol(
     }
 
     /// <summary>Why the keys could not be handed over, or null if the departure has not failed.</summary>
-    public string? Error { get; private set; }
+    public string? HandoverError { get; private set; }
 
     /// <summary>When <see cref="Advance"/> must be called next.</summary>
-    public Instant NextDeadline => _retryAt > context.Now ? Instant.Min(_retryAt, _deadline) : _deadline;
+    public Instant NextDeadline =>
+        _handoverRetryAt > context.Now ? Instant.Min(_handoverRetryAt, _leaveDeadline) : _leaveDeadline;
 
-    private bool IsLastNode => range.ConfirmedRange.GetStartExcludingJoinerRanges() == context.Self.Id;
+    private bool IsLastNodeInRing => range.ConfirmedRange.GetStartExcludingJoinerRanges() == context.Self.Id;
 
     /// <summary>Starts to leave the ring.</summary>
     public void Leave()
@@ -112,9 +113,9 @@ internal sealed class LeaveProtocol(
         {
             membership.State = NodeState.Leaving;
             _phase = LeavePhase.Waiting;
-            _timeout =
+            _leaveTimeout =
                 context.Options.LeaveTimeout + TimeSpan.FromSeconds(store.SizeInBytes / MinHandoverBytesPerSecond);
-            _deadline = context.Now + _timeout;
+            _leaveDeadline = context.Now + _leaveTimeout;
             CollectKnownAddresses();
         }
     }
@@ -148,7 +149,7 @@ internal sealed class LeaveProtocol(
     }
 
     /// <summary>Records whether the sender of a request is still joining, and adds it to the contacts.</summary>
-    public void TrackJoin(NodeRef sender, bool isInProgress)
+    public void RecordPeerJoinStatus(NodeRef sender, bool isInProgress)
     {
         AddKnownAddress(sender.Address);
         ForgetAbandonedJoins();
@@ -175,10 +176,10 @@ internal sealed class LeaveProtocol(
     /// Whether a join into this node's range has yet to finish. The node waits for at most half of its timeout, so
     /// that joins that keep failing cannot prevent the handover.
     /// </summary>
-    private bool MustWaitForJoin()
+    private bool MustWaitForJoiningPeer()
     {
         ForgetAbandonedJoins();
-        var hasTime = context.Now + (_timeout / 2) < _deadline;
+        var hasTime = context.Now + (_leaveTimeout / 2) < _leaveDeadline;
         return _joiningNodeDeadlines.Count > 0 && hasTime;
     }
 
@@ -186,12 +187,18 @@ internal sealed class LeaveProtocol(
     /// <param name="isWriting">Whether a write is in progress. The transfer could miss it, so it has to wait.</param>
     public void Advance(bool isWriting)
     {
-        if (context.Now >= _deadline)
+        if (context.Now >= _leaveDeadline)
         {
-            Error = store.LiveKeyCount > 0 ? $"{_blockedReason} after {_timeout.TotalSeconds} s" : null;
-            Finish(handoverTarget: null);
+            HandoverError =
+                store.LiveKeyCount > 0 ? $"{_handoverBlockedReason} after {_leaveTimeout.TotalSeconds} s" : null;
+            NotifyPredecessorAndFinishLeave(handoverTarget: null);
         }
-        else if (_phase == LeavePhase.Waiting && context.Now >= _retryAt && !isWriting && !MustWaitForJoin())
+        else if (
+            _phase == LeavePhase.Waiting
+            && context.Now >= _handoverRetryAt
+            && !isWriting
+            && !MustWaitForJoiningPeer()
+        )
         {
             _phase = LeavePhase.HandingOver;
             StartHandoverAttempt();
@@ -202,25 +209,25 @@ internal sealed class LeaveProtocol(
     private void StartHandoverAttempt()
     {
         CollectKnownAddresses();
-        membership.FallBackToPredecessor();
+        membership.UsePredecessorIfNoSuccessor();
         var successor = table.Successor;
         if (membership.IsLegacyNode(successor))
         {
             // The host saves the keys through the classic protocol after the registry has removed this node.
-            Finish(successor);
+            NotifyPredecessorAndFinishLeave(successor);
         }
         else if (successor != context.Self)
         {
-            TransferEntries(successor);
+            TransferEntriesThenOfferRange(successor);
         }
-        else if (IsLastNode || store.LiveKeyCount == 0)
+        else if (IsLastNodeInRing || store.LiveKeyCount == 0)
         {
-            Finish(handoverTarget: null);
+            NotifyPredecessorAndFinishLeave(handoverTarget: null);
         }
         else
         {
             SearchForSuccessor();
-            RetryLater("no other node was reachable");
+            ScheduleHandoverRetry("no other node was reachable");
         }
     }
 
@@ -244,10 +251,10 @@ internal sealed class LeaveProtocol(
     }
 
     /// <summary>Copies every entry that the successor lacks, and offers the range if nothing changed since.</summary>
-    private void TransferEntries(NodeRef successor)
+    private void TransferEntriesThenOfferRange(NodeRef successor)
     {
         var versionBefore = (range.Version, _acceptedRangeOfferCount);
-        _blockedReason = $"the transfer to {successor.Address} was incomplete";
+        _handoverBlockedReason = $"the transfer to {successor.Address} was incomplete";
         new RangeSync(context, requests, store, successor, RangeSyncMode.Handover, result =>
         {
             if (_phase == LeavePhase.Finished)
@@ -258,11 +265,11 @@ internal sealed class LeaveProtocol(
             var isOutdated = versionBefore != (range.Version, _acceptedRangeOfferCount) || successor != table.Successor;
             if (result.IsPeerFull)
             {
-                RetryLater($"{successor.Address} had no free space");
+                ScheduleHandoverRetry($"{successor.Address} had no free space");
             }
-            else if (!result.IsComplete || isOutdated || MustWaitForJoin())
+            else if (!result.IsComplete || isOutdated || MustWaitForJoiningPeer())
             {
-                RetryLater(_blockedReason);
+                ScheduleHandoverRetry(_handoverBlockedReason);
             }
             else
             {
@@ -276,7 +283,7 @@ internal sealed class LeaveProtocol(
     {
         membership.IsHandingOver = true;
         _rangeOfferMayBeAccepted = true;
-        _blockedReason = $"{successor.Address} had not accepted them";
+        _handoverBlockedReason = $"{successor.Address} had not accepted them";
         SendLeaveRequest(successor, response =>
         {
             if (_phase == LeavePhase.Finished)
@@ -287,7 +294,7 @@ internal sealed class LeaveProtocol(
             if (response is LeaveResponse)
             {
                 membership.SetHandoverTarget(successor);
-                Finish(successor);
+                NotifyPredecessorAndFinishLeave(successor);
                 return;
             }
 
@@ -301,24 +308,24 @@ internal sealed class LeaveProtocol(
                 }
             }
 
-            RetryLater(_blockedReason);
+            ScheduleHandoverRetry(_handoverBlockedReason);
         });
     }
 
-    private void RetryLater(string reason)
+    private void ScheduleHandoverRetry(string reason)
     {
         var interval = context.Options.StabilizeInterval;
-        _blockedReason = reason;
+        _handoverBlockedReason = reason;
         _phase = LeavePhase.Waiting;
-        _retryAt = context.Now + context.Random.NextInRange(interval / 100, interval / 10);
+        _handoverRetryAt = context.Now + context.Random.NextInRange(interval / 100, interval / 10);
     }
 
     /// <summary>Ends the departure. If a node has taken over, the predecessor is pointed to it first.</summary>
     /// <param name="handoverTarget">The node that has taken over this node's range, or null if no node has.</param>
-    private void Finish(NodeRef? handoverTarget)
+    private void NotifyPredecessorAndFinishLeave(NodeRef? handoverTarget)
     {
         _phase = LeavePhase.Finished;
-        _deadline = Instant.DistantFuture;
+        _leaveDeadline = Instant.DistantFuture;
         membership.IsHandingOver = true;
         if (
             handoverTarget is not null
@@ -362,7 +369,7 @@ internal sealed class LeaveProtocol(
     /// <summary>Handles the departure of a neighbor. The message is an offer if this node is its successor.</summary>
     public void HandleLeaveRequest(NodeRef leavingNode, LeaveRequest request)
     {
-        foreach (var contact in request.Contacts)
+        foreach (var contact in request.KnownHosts)
         {
             AddKnownAddress(contact.Address);
         }
@@ -381,7 +388,7 @@ internal sealed class LeaveProtocol(
         }
 
         _joiningNodeDeadlines.Remove(leavingNode);
-        membership.OnNodeLeft(leavingNode, request.Successors);
+        membership.OnPeerLeft(leavingNode, request.Successors);
         context.Send(leavingNode, new LeaveResponse(request.RequestId));
     }
 
@@ -395,7 +402,10 @@ internal sealed class LeaveProtocol(
         }
 
         // The leaving node has skipped its real successor.
-        if (table.Predecessor is { } closerSuccessor && closerSuccessor.Id.IsBetween(leavingNode.Id, context.Self.Id))
+        if (
+            table.Predecessor is { } closerSuccessor
+            && closerSuccessor.Id.IsStrictlyBetween(leavingNode.Id, context.Self.Id)
+        )
         {
             return new NotifyResponse(requestId, closerSuccessor);
         }

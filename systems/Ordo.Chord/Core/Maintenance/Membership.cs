@@ -40,14 +40,14 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     private const int MaxReconnectAddresses = 16;
 
     /// <summary>The nodes in the registry's latest table.</summary>
-    private readonly HashSet<NodeRef> _registeredNodes = [];
+    private readonly HashSet<NodeRef> _nodesInRegistryTable = [];
 
     /// <summary>Nodes that have just failed or left, which the registry may still list.</summary>
     private readonly HashSet<NodeRef> _recentlyRemovedNodes = [];
 
-    private Instant _recentlyRemovedUntil = Instant.DistantPast;
+    private Instant _recentlyRemovedNodesExpireAt = Instant.DistantPast;
     private Instant _predecessorLeaseStart = Instant.DistantPast;
-    private Instant _lastMessageAt = Instant.DistantPast;
+    private Instant _lastMessageReceivedAt = Instant.DistantPast;
     private int _stabilizeRoundsWithoutLease;
 
     public NodeState State { get; set; } = NodeState.NotJoined;
@@ -58,7 +58,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     public bool IsAcceptedBySuccessor { get; set; }
 
     /// <summary>Whether this node has entered the ring, but may still lack keys that its successor wrote.</summary>
-    public bool IsJoining { get; set; }
+    public bool IsCatchingUpAfterJoin { get; set; }
 
     /// <summary>Increases whenever the successor list changes.</summary>
     public int SuccessorListVersion { get; private set; }
@@ -76,10 +76,10 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     public NodeRef? HandoverTarget { get; private set; }
 
     /// <summary>Whether this node may serve reads in its range.</summary>
-    public bool CanRead => IsOnRing && range.HasLease && !IsHandingOver;
+    public bool CanServeReads => IsOnRing && range.HasLease && !IsHandingOver;
 
     /// <summary>Whether this node may serve writes in its range.</summary>
-    public bool CanWrite => CanRead && State == NodeState.Member;
+    public bool CanServeWrites => CanServeReads && State == NodeState.Member;
 
     public bool IsLegacyNode(NodeRef other) => LegacyAddresses.Contains(other.Address);
 
@@ -93,7 +93,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     }
 
     /// <summary>Takes a position in a ring whose routing tables were computed in advance.</summary>
-    public void InitializeRoutingTable(
+    public void StartInPrecomputedRing(
         NodeRef? predecessor,
         IReadOnlyList<NodeRef> successors,
         IReadOnlyList<NodeRef> fingers
@@ -119,7 +119,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     {
         State = IsOnRing ? State : NodeState.Member;
         IsAcceptedBySuccessor = false;
-        IsJoining = true;
+        IsCatchingUpAfterJoin = true;
         table.Predecessor = neighbors.Predecessor == context.Self ? null : neighbors.Predecessor;
         RenewPredecessorLease();
         SetSuccessors(successor, neighbors.Successors);
@@ -128,7 +128,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
 
         // What the successor had not confirmed stays unconfirmed, either here or in the part that the successor keeps.
         var isInConfirmedPart = context.Self.Id.IsInRange(neighbors.ConfirmedStart, successor.Id);
-        range.ConfirmedRange.Reset(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
+        range.ConfirmedRange.ResetStart(isInConfirmedPart ? neighbors.ConfirmedStart : neighbors.RangeStart);
     }
 
     /// <summary>Describes this node's position to another node.</summary>
@@ -146,14 +146,14 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     )
     {
         IsAcceptedBySuccessor = true;
-        if (_recentlyRemovedUntil < context.Now)
+        if (_recentlyRemovedNodesExpireAt < context.Now)
         {
             _recentlyRemovedNodes.Clear();
         }
 
-        _registeredNodes.Clear();
-        _registeredNodes.UnionWith(others);
-        _registeredNodes.UnionWith(unreachable);
+        _nodesInRegistryTable.Clear();
+        _nodesInRegistryTable.UnionWith(others);
+        _nodesInRegistryTable.UnionWith(unreachable);
 
         var live = SortClockwise(others);
         live.RemoveAll(_recentlyRemovedNodes.Contains);
@@ -168,8 +168,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         {
             // The registry knows every node, so no node lies between the predecessor and this one.
             SetPredecessor(predecessor);
-            range.ConfirmedRange.Reset(predecessor.Id);
-            FallBackToPredecessor();
+            range.ConfirmedRange.ResetStart(predecessor.Id);
+            UsePredecessorIfNoSuccessor();
         }
         else if (live.Count > 0)
         {
@@ -207,7 +207,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     /// ring, stabilization walks backward from there to the real successor.
     /// </summary>
     /// <returns>Whether the successor changed.</returns>
-    public bool FallBackToPredecessor()
+    public bool UsePredecessorIfNoSuccessor()
     {
         if (table.Successors.Count > 0 || table.Predecessor is not { } predecessor)
         {
@@ -226,11 +226,11 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         // A leaving node must not become the last node merely by waiting.
         if (State == NodeState.Member)
         {
-            range.ConfirmedRange.ConfirmIfStable();
+            range.ConfirmedRange.ConfirmFullRangeIfStable();
         }
     }
 
-    public void OnMessageReceived() => _lastMessageAt = context.Now;
+    public void OnMessageReceived() => _lastMessageReceivedAt = context.Now;
 
     /// <summary>Whether this node knows enough about its own range to confirm the range that precedes it.</summary>
     public bool CanGrantLeaseTo(NodeRef candidate)
@@ -273,7 +273,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         var mayHoldLease = PeerMayHoldLease(other);
         if (other == table.Successor)
         {
-            range.OnSuccessorLost();
+            range.ExpireLeaseIfNotFullySynced();
         }
 
         if (!table.RemoveNode(other))
@@ -324,16 +324,16 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         }
 
         // This also applies if the range had already grown because the leaving node was presumed dead.
-        range.ConfirmedRange.OnHandedOver(leavingNode.Id, request.ConfirmedStart);
+        range.ConfirmedRange.OnRangeReceivedFromLeavingNode(leavingNode.Id, request.ConfirmedStart);
     }
 
     /// <summary>Replaces a node that has left with its successors.</summary>
-    public void OnNodeLeft(NodeRef leavingNode, IReadOnlyList<NodeRef> leavingNodeSuccessors)
+    public void OnPeerLeft(NodeRef leavingNode, IReadOnlyList<NodeRef> leavingNodeSuccessors)
     {
         table.RemoveNode(leavingNode);
         table.SetSuccessors(null, SortClockwise([.. table.Successors, .. leavingNodeSuccessors]));
         SuccessorListVersion++;
-        _registeredNodes.Remove(leavingNode);
+        _nodesInRegistryTable.Remove(leavingNode);
         MarkRecentlyRemoved(leavingNode);
         OwnRingIfAlone();
     }
@@ -350,7 +350,8 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
     {
         // If the registry lists other nodes and messages arrived recently, the fault is probably at this node.
         var othersMayBeAlive =
-            _registeredNodes.Count > 0 && context.Now <= _lastMessageAt + (context.Options.OperationTimeout * 2);
+            _nodesInRegistryTable.Count > 0
+            && context.Now <= _lastMessageReceivedAt + (context.Options.OperationTimeout * 2);
         if (!IsOnRing || !table.IsAlone || table.GetKnownNodes().Count > 0 || othersMayBeAlive)
         {
             return;
@@ -371,7 +372,7 @@ internal sealed class Membership(NodeContext context, RoutingTable table, OwnedK
         if (context.Options.UsesRegistry)
         {
             _recentlyRemovedNodes.Add(removed);
-            _recentlyRemovedUntil = context.Now + (context.Options.StabilizeInterval * 4);
+            _recentlyRemovedNodesExpireAt = context.Now + (context.Options.StabilizeInterval * 4);
         }
     }
 

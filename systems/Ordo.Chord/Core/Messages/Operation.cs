@@ -31,22 +31,22 @@ internal static class OperationKindExtensions
 /// <summary>
 /// A client's operation on its way to the owner of the key, handed on from node to node (recursive lookup).
 /// </summary>
-/// <param name="Origin">The node that a client asked: the outcome goes straight to it.</param>
+/// <param name="OriginNode">The node that a client asked: the outcome goes straight to it.</param>
 /// <param name="OperationId">A random number that stays the same when the operation is sent again.</param>
-/// <param name="Path">The nodes it passed, the origin first.</param>
+/// <param name="VisitedNodes">The nodes it passed, the origin first.</param>
 /// <param name="IsAddressedToOwner">Whether whoever sent it takes the receiver for the owner.</param>
 /// <param name="IsRetry">
 /// Whether it may have been done already: it was sent before, or waited somewhere on its way.
 /// </param>
 internal sealed record Operation(
-    NodeRef Origin,
+    NodeRef OriginNode,
     ulong RequestId,
     OperationKind Kind,
     string Key,
     RingId KeyId,
     string? Text,
     ulong OperationId,
-    IReadOnlyList<NodeRef> Path,
+    IReadOnlyList<NodeRef> VisitedNodes,
     bool IsAddressedToOwner,
     bool IsRetry
 ) : RingMessage;
@@ -73,13 +73,13 @@ internal enum OutcomeKind
 /// <summary>The end of an operation.</summary>
 /// <param name="Owner">The node that owns the key; null when none was found.</param>
 /// <param name="Text">The text, for <see cref="OperationKind.Get"/>.</param>
-/// <param name="Path">The nodes it passed, the origin first and the owner last.</param>
+/// <param name="VisitedNodes">The nodes it passed, the origin first and the owner last.</param>
 /// <param name="Error">A sentence, for what was refused or is unknown.</param>
 internal sealed record OperationOutcome(
     ulong RequestId,
     OutcomeKind Kind,
     NodeRef? Owner,
     string? Text,
-    IReadOnlyList<NodeRef> Path,
+    IReadOnlyList<NodeRef> VisitedNodes,
     string? Error
 ) : RingMessage;

@@ -22,7 +22,7 @@ internal sealed record Ping(ulong RequestId) : RingRequest(RequestId);
 internal sealed record Pong(ulong RequestId) : RingResponse(RequestId);
 
 /// <summary>Requests one step of an iterative lookup.</summary>
-internal sealed record LookupStepRequest(ulong RequestId, RingId Target) : RingRequest(RequestId);
+internal sealed record LookupStepRequest(ulong RequestId, RingId TargetId) : RingRequest(RequestId);
 
 /// <summary>What a node knows about the target of a lookup.</summary>
 /// <param name="OwnsTarget">Whether the node owns the target.</param>
@@ -52,12 +52,13 @@ internal sealed record NeighborsResponse(
 ) : RingResponse(RequestId);
 
 /// <summary>Proposes the sender as the receiver's predecessor, and requests a lease.</summary>
-/// <param name="RangeStart">The exclusive start of the range that the sender claims.</param>
+/// <param name="ClaimedRangeStart">The exclusive start of the range that the sender claims.</param>
 /// <param name="IsJoining">
 /// Whether the sender may still lack keys of its range. If its claim differs from what the receiver would give up, the
 /// response is <see cref="NeighborsResponse"/>, and the sender tries again with the range reported there.
 /// </param>
-internal sealed record NotifyRequest(ulong RequestId, RingId RangeStart, bool IsJoining) : RingRequest(RequestId);
+internal sealed record NotifyRequest(ulong RequestId, RingId ClaimedRangeStart, bool IsJoining)
+    : RingRequest(RequestId);
 
 /// <summary>The response to <see cref="NotifyRequest"/>. It grants a lease if it names the node that asked.</summary>
 /// <param name="Predecessor">The responder's predecessor, or null if the request should be repeated later.</param>
@@ -75,14 +76,14 @@ internal sealed record SuccessorChangedMessage : RingMessage;
 /// the sender should try again later.
 /// </remarks>
 /// <param name="ConfirmedStart">The exclusive start of the part of the range that contains no other node.</param>
-/// <param name="Contacts">Hosts that may still be running. Only their addresses are set.</param>
+/// <param name="KnownHosts">Hosts that may still be running. Only their addresses are set.</param>
 internal sealed record LeaveRequest(
     ulong RequestId,
     NodeRef? Predecessor,
     RingId RangeStart,
     RingId ConfirmedStart,
     IReadOnlyList<NodeRef> Successors,
-    IReadOnlyList<NodeRef> Contacts
+    IReadOnlyList<NodeRef> KnownHosts
 ) : RingRequest(RequestId);
 
 /// <summary>Accepts a <see cref="LeaveRequest"/> message.</summary>
@@ -91,28 +92,28 @@ internal sealed record LeaveResponse(ulong RequestId) : RingResponse(RequestId);
 /// <summary>Asks the receiver to store entries, unless it has newer versions.</summary>
 /// <param name="ReplicaRangeStart">The start of the sender's range, if the receiver is a replica of that range.</param>
 /// <param name="IsHandover">Whether the sender is leaving. The receiver then stores entries of any range.</param>
-internal sealed record StoreRequest(
+internal sealed record StoreEntriesRequest(
     ulong RequestId,
     IReadOnlyList<StoreEntry> Entries,
     RingId? ReplicaRangeStart,
     bool IsHandover = false
 ) : RingRequest(RequestId);
 
-/// <summary>The response to <see cref="StoreRequest"/>.</summary>
+/// <summary>The response to <see cref="StoreEntriesRequest"/>.</summary>
 /// <param name="NewerEntries">The responder's newer versions of some of the entries.</param>
-/// <param name="RangeStart">The exclusive start of the responder's range.</param>
-/// <param name="IsFull">Whether some entries were rejected for lack of space.</param>
-/// <param name="MustKeepCopies">Whether the sender must keep its strays, because they are not safely replicated yet.</param>
-internal sealed record StoreResponse(
+/// <param name="ResponderRangeStart">The exclusive start of the responder's range.</param>
+/// <param name="IsResponderStoreFull">Whether some entries were rejected for lack of space.</param>
+/// <param name="SenderMustKeepCopies">Whether the sender must keep its strays, because they are not safely replicated yet.</param>
+internal sealed record StoreEntriesResponse(
     ulong RequestId,
     IReadOnlyList<StoreEntry> NewerEntries,
-    RingId RangeStart,
-    bool IsFull,
-    bool MustKeepCopies = false
+    RingId ResponderRangeStart,
+    bool IsResponderStoreFull,
+    bool SenderMustKeepCopies = false
 ) : RingResponse(RequestId);
 
 /// <summary>Requests entries by name.</summary>
-internal sealed record FetchRequest(ulong RequestId, IReadOnlyList<EntryName> Names) : RingRequest(RequestId);
+internal sealed record FetchEntriesRequest(ulong RequestId, IReadOnlyList<EntryName> Names) : RingRequest(RequestId);
 
 /// <summary>Requests a page of a range. A joining node uses this to copy its future keys.</summary>
 /// <param name="After">The last entry of the previous page, or null for the first page.</param>
@@ -121,29 +122,29 @@ internal sealed record FetchRangeRequest(ulong RequestId, RingId From, RingId To
 
 /// <summary>The requested entries, up to the size limit of a message.</summary>
 /// <param name="HasMore">Whether further entries did not fit.</param>
-internal sealed record FetchResponse(ulong RequestId, IReadOnlyList<StoreEntry> Entries, bool HasMore)
+internal sealed record FetchEntriesResponse(ulong RequestId, IReadOnlyList<StoreEntry> Entries, bool HasMore)
     : RingResponse(RequestId);
 
 /// <summary>Asks the receiver to compare digests of a range, which is divided into equal parts.</summary>
 /// <param name="From">The exclusive start of the range.</param>
 /// <param name="To">The inclusive end of the range.</param>
 /// <param name="Digests">The sender's digest of each part.</param>
-/// <param name="AssignsReplica">Whether the sender owns the range and the receiver is a replica of it.</param>
-internal sealed record CompareRequest(
+/// <param name="MakesReceiverReplica">Whether the sender owns the range and the receiver is a replica of it.</param>
+internal sealed record CompareDigestsRequest(
     ulong RequestId,
     RingId From,
     RingId To,
     IReadOnlyList<RangeDigest> Digests,
-    bool AssignsReplica
+    bool MakesReceiverReplica
 ) : RingRequest(RequestId);
 
-/// <summary>The response to <see cref="CompareRequest"/>.</summary>
-internal sealed record CompareResponse(ulong RequestId, IReadOnlyList<SubrangeDifference> Differences)
+/// <summary>The response to <see cref="CompareDigestsRequest"/>.</summary>
+internal sealed record CompareDigestsResponse(ulong RequestId, IReadOnlyList<SubrangeDifference> Differences)
     : RingResponse(RequestId);
 
 /// <summary>A part whose digests differ.</summary>
-/// <param name="Summaries">The responder's entries in it, or null if the part is too large and must be subdivided.</param>
-internal sealed record SubrangeDifference(int SubrangeIndex, IReadOnlyList<EntrySummary>? Summaries);
+/// <param name="EntrySummaries">The responder's entries in it, or null if the part is too large and must be subdivided.</param>
+internal sealed record SubrangeDifference(int SubrangeIndex, IReadOnlyList<EntrySummary>? EntrySummaries);
 
 /// <summary>An entry without its value.</summary>
 internal readonly record struct EntrySummary(EntryName Name, EntryVersion Version);

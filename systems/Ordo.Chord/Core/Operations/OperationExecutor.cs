@@ -35,36 +35,37 @@ internal sealed class OperationExecutor(
     private readonly HashSet<EntryName> _partiallyReplicatedKeys = [];
     private readonly Dictionary<ulong, OperationOutcome> _cachedOutcomes = [];
     private readonly Queue<(Instant ExpiresAt, ulong OperationId)> _outcomeExpiryQueue = new();
-    private readonly Dictionary<ulong, Instant> _inFlightWrites = [];
-    private readonly Queue<(Operation Operation, EntryName Name)> _readyQueue = new();
+    private readonly Dictionary<ulong, Instant> _inFlightWriteStartTimes = [];
+    private readonly Queue<(Operation Operation, EntryName Name)> _readyOperations = new();
     private int _inFlightCount;
     private long _inFlightBytes;
 
     /// <summary>Called with an operation whose key this node may not serve any more when it comes to it.</summary>
     public Action<Operation> OnReroute { get; set; } = _ => { };
 
-    public Action<Operation, OutcomeKind, string?, string?> OnOutcome { get; set; } = (_, _, _, _) => { };
+    public Action<Operation, OutcomeKind, string?, string?> OnOperationOutcome { get; set; } = (_, _, _, _) => { };
 
-    public bool HasWritesInFlight => _inFlightWrites.Count > 0;
+    public bool HasWritesInFlight => _inFlightWriteStartTimes.Count > 0;
 
     private TimeSpan OutcomeRetention => context.Options.OperationTimeout * 2;
 
     /// <summary>Whether this node may serve its range at this instant.</summary>
     public bool CanServe(Operation operation) =>
-        operation.Kind == OperationKind.Locate || (operation.Kind.IsWrite() ? membership.CanWrite : membership.CanRead);
+        operation.Kind == OperationKind.Locate
+        || (operation.Kind.IsWrite() ? membership.CanServeWrites : membership.CanServeReads);
 
     /// <summary>Takes an operation on a key of this node.</summary>
     public void Submit(Operation operation)
     {
         if (operation.Kind == OperationKind.Locate)
         {
-            OnOutcome(operation, OutcomeKind.Success, null, null);
+            OnOperationOutcome(operation, OutcomeKind.Success, null, null);
             return;
         }
 
         if (
             operation.Kind.IsWrite()
-            && (_inFlightWrites.ContainsKey(operation.OperationId) || TrySendCachedOutcome(operation))
+            && (_inFlightWriteStartTimes.ContainsKey(operation.OperationId) || TrySendCachedOutcome(operation))
         )
         {
             return;
@@ -79,19 +80,24 @@ internal sealed class OperationExecutor(
 
         if (
             _inFlightCount >= MaxInFlightOperations
-            || (_inFlightBytes > 0 && _inFlightBytes + GetOperationSize(operation) > MaxInFlightBytes)
+            || (_inFlightBytes > 0 && _inFlightBytes + GetOperationTextLength(operation) > MaxInFlightBytes)
         )
         {
             var kind = operation.Kind.IsWrite() && operation.IsRetry ? OutcomeKind.Unknown : OutcomeKind.Rejected;
-            OnOutcome(operation, kind, null, $"node {FormatNodeId(context.Self)} has too much to do: try again");
+            OnOperationOutcome(
+                operation,
+                kind,
+                null,
+                $"node {FormatNodeId(context.Self)} has too much to do: try again"
+            );
             return;
         }
 
         _inFlightCount++;
-        _inFlightBytes += GetOperationSize(operation);
+        _inFlightBytes += GetOperationTextLength(operation);
         if (operation.Kind.IsWrite())
         {
-            _inFlightWrites.Add(operation.OperationId, context.Now);
+            _inFlightWriteStartTimes.Add(operation.OperationId, context.Now);
         }
 
         if (_queuesByKey.TryGetValue(name, out var waiting))
@@ -106,7 +112,7 @@ internal sealed class OperationExecutor(
     }
 
     /// <summary>Forgets the outcomes that nobody asks for again.</summary>
-    public void Tick()
+    public void ExpireCachedOutcomes()
     {
         while (_outcomeExpiryQueue.TryPeek(out var oldest) && oldest.ExpiresAt <= context.Now)
         {
@@ -120,13 +126,13 @@ internal sealed class OperationExecutor(
     /// </summary>
     public void RunReadyOperations()
     {
-        while (_readyQueue.TryDequeue(out var next))
+        while (_readyOperations.TryDequeue(out var next))
         {
             StartOperation(next.Operation, next.Name);
         }
     }
 
-    private static int GetOperationSize(Operation operation) => operation.Text?.Length ?? 0;
+    private static int GetOperationTextLength(Operation operation) => operation.Text?.Length ?? 0;
 
     private static EntryName GetEntryName(Operation operation) => new(operation.KeyId, operation.Key);
 
@@ -137,14 +143,15 @@ internal sealed class OperationExecutor(
             return false;
         }
 
-        OnOutcome(operation, outcome.Kind, outcome.Text, outcome.Error);
+        OnOperationOutcome(operation, outcome.Kind, outcome.Text, outcome.Error);
         return true;
     }
 
     /// <summary>
     /// Whether nobody else may know a newer state of a key, and everybody knows the one that is known here.
     /// </summary>
-    private bool IsKeySynced(EntryName name) => range.IsSynced(name.KeyId) && !_partiallyReplicatedKeys.Contains(name);
+    private bool IsKeySynced(EntryName name) =>
+        range.IsKeyIdSynced(name.KeyId) && !_partiallyReplicatedKeys.Contains(name);
 
     /// <summary>
     /// What is known of a key. What a classic node handed over has no key; whoever names its place means it.
@@ -170,14 +177,19 @@ internal sealed class OperationExecutor(
         }
         else
         {
-            FetchFromPeers(operation, name, [], context.Now + context.Options.OperationTimeout);
+            FetchKeyFromPeersThenExecute(operation, name, [], context.Now + context.Options.OperationTimeout);
         }
     }
 
     /// <summary>
     /// Asks all who may know more of a key. Silence is no answer: whoever takes the place of a silent node is asked.
     /// </summary>
-    private void FetchFromPeers(Operation operation, EntryName name, HashSet<NodeRef> responded, Instant deadline)
+    private void FetchKeyFromPeersThenExecute(
+        Operation operation,
+        EntryName name,
+        HashSet<NodeRef> responded,
+        Instant deadline
+    )
     {
         var peers = replicator.GetSyncPeers();
         peers.RemoveAll(responded.Contains);
@@ -202,10 +214,10 @@ internal sealed class OperationExecutor(
         {
             requests.Send(
                 peer,
-                requestId => new FetchRequest(requestId, [name, new EntryName(name.KeyId, null)]),
+                requestId => new FetchEntriesRequest(requestId, [name, new EntryName(name.KeyId, null)]),
                 response =>
                 {
-                    if (response is FetchResponse fetched)
+                    if (response is FetchEntriesResponse fetched)
                     {
                         responded.Add(peer);
                         foreach (var entry in fetched.Entries)
@@ -216,7 +228,7 @@ internal sealed class OperationExecutor(
 
                     if (--pending == 0)
                     {
-                        FetchFromPeers(operation, name, responded, deadline);
+                        FetchKeyFromPeersThenExecute(operation, name, responded, deadline);
                     }
                 }
             );
@@ -261,7 +273,7 @@ internal sealed class OperationExecutor(
     private void SendReadOutcome(Operation operation, EntryName name)
     {
         var text = FindCurrentEntry(name)?.Text;
-        OnOutcome(
+        OnOperationOutcome(
             operation,
             text is null ? OutcomeKind.NotFound : OutcomeKind.Success,
             operation.Kind == OperationKind.Get ? text : null,
@@ -386,10 +398,14 @@ internal sealed class OperationExecutor(
         {
             requests.Send(
                 replica,
-                requestId => new StoreRequest(requestId, [store.WithTombstoneAge(entry, context.Now)], range.Start),
+                requestId => new StoreEntriesRequest(
+                    requestId,
+                    [store.WithTombstoneAge(entry, context.Now)],
+                    range.Start
+                ),
                 response =>
                 {
-                    if (response is StoreResponse storeResponse)
+                    if (response is StoreEntriesResponse storeResponse)
                     {
                         acknowledged.Add(replica);
                         RecordReplicaResponse(operation, entry, storeResponse, replica, responses);
@@ -420,17 +436,17 @@ internal sealed class OperationExecutor(
     private void RecordReplicaResponse(
         Operation operation,
         StoreEntry entry,
-        StoreResponse storeResponse,
+        StoreEntriesResponse storeResponse,
         NodeRef replica,
         ReplicationRoundResult responses
     )
     {
-        if (operation.KeyId.IsInRange(storeResponse.RangeStart, replica.Id))
+        if (operation.KeyId.IsInRange(storeResponse.ResponderRangeStart, replica.Id))
         {
             responses.NewOwner = replica;
         }
 
-        responses.Error ??= storeResponse.IsFull
+        responses.ReplicaFullError ??= storeResponse.IsResponderStoreFull
             ? $"node {FormatNodeId(replica)} is full: remove keys or add nodes"
             : null;
         foreach (var newerEntry in storeResponse.NewerEntries)
@@ -459,7 +475,7 @@ internal sealed class OperationExecutor(
             ReleaseKeyForNextOperation(operation, GetEntryName(operation));
             context.Send(owner, operation with { IsAddressedToOwner = true, IsRetry = true });
         }
-        else if (failIfReplicaFull && responses.Error is { } error)
+        else if (failIfReplicaFull && responses.ReplicaFullError is { } error)
         {
             CompleteOperation(operation, OutcomeKind.Unknown, error);
         }
@@ -476,7 +492,7 @@ internal sealed class OperationExecutor(
     private void CompleteOperation(Operation operation, OutcomeKind kind, string? error)
     {
         var name = GetEntryName(operation);
-        if (!range.Owns(operation.KeyId) || !membership.CanRead)
+        if (!range.Owns(operation.KeyId) || !membership.CanServeReads)
         {
             // Somebody else may own it by now, and may have answered others already: it has to know of this before the
             // client does.
@@ -493,7 +509,7 @@ internal sealed class OperationExecutor(
         }
 
         ReleaseKeyForNextOperation(operation, name);
-        OnOutcome(operation, kind, null, error);
+        OnOperationOutcome(operation, kind, null, error);
     }
 
     /// <summary>
@@ -502,7 +518,7 @@ internal sealed class OperationExecutor(
     private bool FailIfExpired(Operation operation, EntryName name)
     {
         if (
-            !_inFlightWrites.TryGetValue(operation.OperationId, out var acceptedAt)
+            !_inFlightWriteStartTimes.TryGetValue(operation.OperationId, out var acceptedAt)
             || acceptedAt + context.Options.OperationTimeout >= context.Now
         )
         {
@@ -510,7 +526,7 @@ internal sealed class OperationExecutor(
         }
 
         ReleaseKeyForNextOperation(operation, name);
-        OnOutcome(operation, OutcomeKind.Unknown, null, "it waited for too long: look whether it was done");
+        OnOperationOutcome(operation, OutcomeKind.Unknown, null, "it waited for too long: look whether it was done");
         return true;
     }
 
@@ -534,12 +550,12 @@ internal sealed class OperationExecutor(
     private void ReleaseKeyForNextOperation(Operation operation, EntryName name)
     {
         _inFlightCount--;
-        _inFlightBytes -= GetOperationSize(operation);
-        _inFlightWrites.Remove(operation.OperationId);
+        _inFlightBytes -= GetOperationTextLength(operation);
+        _inFlightWriteStartTimes.Remove(operation.OperationId);
         var waiting = _queuesByKey[name];
         if (waiting.TryDequeue(out var next))
         {
-            _readyQueue.Enqueue((next, name));
+            _readyOperations.Enqueue((next, name));
         }
         else
         {
@@ -554,7 +570,7 @@ internal sealed class OperationExecutor(
     {
         public NodeRef? NewOwner { get; set; }
 
-        public string? Error { get; set; }
+        public string? ReplicaFullError { get; set; }
 
         public bool HasNewerVersion { get; set; }
     }

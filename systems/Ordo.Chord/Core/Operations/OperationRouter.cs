@@ -68,7 +68,7 @@ internal sealed class OperationRouter(
             requestId,
             new PendingOperation(operation, context.Now + context.Options.OperationTimeout)
         );
-        _pendingBytes += GetOperationSize(operation);
+        _pendingBytes += GetOperationTextLength(operation);
         _retryQueue.Enqueue((context.Now + context.Options.OperationRetryInterval, requestId));
         Route(operation);
         return requestId;
@@ -77,8 +77,8 @@ internal sealed class OperationRouter(
     /// <summary>Takes an operation one step further: to its key here, or to the next node.</summary>
     public void Route(Operation operation)
     {
-        operation = operation with { Path = [.. operation.Path, context.Self] };
-        if (operation.Path.Count > context.Options.MaxHops)
+        operation = operation with { VisitedNodes = [.. operation.VisitedNodes, context.Self] };
+        if (operation.VisitedNodes.Count > context.Options.MaxHops)
         {
             RejectOperation(
                 operation,
@@ -87,7 +87,7 @@ internal sealed class OperationRouter(
         }
         else if (range.Owns(operation.KeyId))
         {
-            RouteLocally(operation);
+            HandleOperationInOwnedRange(operation);
         }
         else if (FindNextHop(operation, out var isOwner) is { } next)
         {
@@ -99,7 +99,7 @@ internal sealed class OperationRouter(
         }
     }
 
-    private void RouteLocally(Operation operation)
+    private void HandleOperationInOwnedRange(Operation operation)
     {
         if (membership.HandoverTarget is { } handoverTarget)
         {
@@ -119,7 +119,7 @@ internal sealed class OperationRouter(
     {
         if (_pendingOperations.Remove(outcome.RequestId, out var pending))
         {
-            _pendingBytes -= GetOperationSize(pending.Operation);
+            _pendingBytes -= GetOperationTextLength(pending.Operation);
             context.Outbox.AddOutcome(outcome);
         }
     }
@@ -127,14 +127,21 @@ internal sealed class OperationRouter(
     /// <summary>Tells whoever began an operation how it ended.</summary>
     public void SendOutcome(Operation operation, OutcomeKind kind, string? text, string? error)
     {
-        var outcome = new OperationOutcome(operation.RequestId, kind, context.Self, text, operation.Path, error);
-        if (operation.Origin == context.Self)
+        var outcome = new OperationOutcome(
+            operation.RequestId,
+            kind,
+            context.Self,
+            text,
+            operation.VisitedNodes,
+            error
+        );
+        if (operation.OriginNode == context.Self)
         {
             CompleteOperation(outcome);
         }
         else
         {
-            context.Send(operation.Origin, outcome);
+            context.Send(operation.OriginNode, outcome);
         }
     }
 
@@ -227,7 +234,7 @@ internal sealed class OperationRouter(
                     result.Owner,
                     operation with
                     {
-                        Path = path[..^1],
+                        VisitedNodes = path[..^1],
                         IsAddressedToOwner = true,
                         IsRetry = true,
                     }
@@ -273,7 +280,7 @@ internal sealed class OperationRouter(
         )
         {
             // Its last step was here. It has waited, and its origin may have sent it again meanwhile.
-            Route(operation with { Path = [.. GetPathWithoutLastHop(operation)], IsRetry = true });
+            Route(operation with { VisitedNodes = [.. GetPathWithoutLastHop(operation)], IsRetry = true });
         }
         else
         {
@@ -283,13 +290,13 @@ internal sealed class OperationRouter(
 
     private static IEnumerable<NodeRef> GetPathWithoutLastHop(Operation operation)
     {
-        for (var i = 0; i < operation.Path.Count - 1; i++)
+        for (var i = 0; i < operation.VisitedNodes.Count - 1; i++)
         {
-            yield return operation.Path[i];
+            yield return operation.VisitedNodes[i];
         }
     }
 
-    private static int GetOperationSize(Operation operation) => operation.Text?.Length ?? 0;
+    private static int GetOperationTextLength(Operation operation) => operation.Text?.Length ?? 0;
 
     private string? ValidateOperation(Operation operation)
     {
@@ -300,7 +307,7 @@ internal sealed class OperationRouter(
 
         if (
             _pendingOperations.Count >= MaxPendingOperations
-            || (_pendingBytes > 0 && _pendingBytes + GetOperationSize(operation) > MaxPendingBytes)
+            || (_pendingBytes > 0 && _pendingBytes + GetOperationTextLength(operation) > MaxPendingBytes)
         )
         {
             return "this node has too much to do: try again";

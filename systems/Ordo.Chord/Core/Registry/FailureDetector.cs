@@ -12,7 +12,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
 {
     private readonly Dictionary<int, MonitoredNode> _monitoredNodes = [];
     private RegistryTable? _registryTable;
-    private int _probesInFlight;
+    private int _inFlightProbeCount;
     private Instant _lastTickAt = Instant.DistantPast;
     private Instant _lastLocalPauseAt = Instant.DistantPast;
 
@@ -43,7 +43,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
             // Who registers at the address of another node has probably taken its place.
             monitored.NextProbeAt = Instant.Min(
                 monitored.NextProbeAt,
-                Instant.Max(now, monitored.LastProbeAt + options.RetryDelay)
+                Instant.Max(now, monitored.LastProbeAt + options.ProbeRetryDelay)
             );
         }
     }
@@ -55,12 +55,12 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
         var due = _monitoredNodes
             .Values.Where(monitored => monitored.ProbeStartedAt is null && monitored.NextProbeAt <= now)
             .OrderBy(monitored => monitored.NextProbeAt.Microseconds)
-            .Take(options.MaxConcurrentProbes - _probesInFlight)
+            .Take(options.MaxConcurrentProbes - _inFlightProbeCount)
             .ToList();
         foreach (var monitored in due)
         {
             monitored.ProbeStartedAt = now;
-            _probesInFlight++;
+            _inFlightProbeCount++;
         }
 
         return [.. due.Select(monitored => monitored.Node)];
@@ -81,16 +81,16 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
 
         monitored.ProbeStartedAt = null;
         monitored.LastProbeAt = probedAt;
-        monitored.NextProbeAt = now + options.RetryDelay;
-        _probesInFlight--;
+        monitored.NextProbeAt = now + options.ProbeRetryDelay;
+        _inFlightProbeCount--;
         return outcome switch
         {
-            ProbeOutcome.Identified identified when identified.Id != node.Id => OnIdMismatch(
+            ProbeOutcome.RespondedWithId identified when identified.Id != node.Id => OnIdMismatch(
                 monitored,
                 identified.Id,
                 now
             ),
-            ProbeOutcome.Identified or ProbeOutcome.RespondedWithoutId => OnProbeSucceeded(monitored),
+            ProbeOutcome.RespondedWithId or ProbeOutcome.RespondedWithoutId => OnProbeSucceeded(monitored),
             ProbeOutcome.ConnectionFailed => OnProbeFailed(monitored, now, "nobody listens at its address"),
             _ when probedAt < _lastLocalPauseAt => null,
             _ => OnProbeFailed(monitored, now, "it does not answer"),
@@ -148,7 +148,7 @@ internal sealed class FailureDetector(FailureDetectorOptions options)
     private void StopMonitoring(int id, MonitoredNode monitored)
     {
         _monitoredNodes.Remove(id);
-        _probesInFlight -= monitored.ProbeStartedAt is null ? 0 : 1;
+        _inFlightProbeCount -= monitored.ProbeStartedAt is null ? 0 : 1;
     }
 
     private sealed class MonitoredNode(RegisteredNode node, Instant since)

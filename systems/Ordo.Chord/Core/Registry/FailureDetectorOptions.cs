@@ -11,7 +11,7 @@ internal sealed record FailureDetectorOptions
     /// <summary>
     /// After how long a node that seems gone is asked again. Default 0.1 s: longer than a listener takes to restart.
     /// </summary>
-    public TimeSpan RetryDelay { get; init; } = TimeSpan.FromSeconds(0.1);
+    public TimeSpan ProbeRetryDelay { get; init; } = TimeSpan.FromSeconds(0.1);
 
     /// <summary>
     /// How long an answer may take, or a node give a wrong id. Default 2 s: longer than a garbage collection.

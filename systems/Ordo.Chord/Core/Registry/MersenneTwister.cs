@@ -58,14 +58,14 @@ internal sealed class MersenneTwister
         for (int step = 0, keyIndex = 0; step < Math.Max(StateLength, key.Length); step++)
         {
             MixStateWord(index, 1664525, unchecked(key[keyIndex] + (uint)keyIndex));
-            index = NextSeedIndex(index);
+            index = AdvanceSeedingIndex(index);
             keyIndex = (keyIndex + 1) % key.Length;
         }
 
         for (var step = 1; step < StateLength; step++)
         {
             MixStateWord(index, 1566083941, unchecked((uint)-index));
-            index = NextSeedIndex(index);
+            index = AdvanceSeedingIndex(index);
         }
 
         _state[0] = UpperMask;
@@ -79,7 +79,7 @@ internal sealed class MersenneTwister
     /// <summary>
     /// The word after this one; the first takes over the value of the last whenever the seeding comes round.
     /// </summary>
-    private int NextSeedIndex(int index)
+    private int AdvanceSeedingIndex(int index)
     {
         if (index < StateLength - 1)
         {

@@ -23,14 +23,14 @@ internal sealed class NodeIdGenerator
     }
 
     /// <summary>How many numbers were drawn, those included that did not fit: where the sequence stands.</summary>
-    public long Position { get; private set; }
+    public long RandomDrawCount { get; private set; }
 
     /// <summary>The sequence as it stands after so many numbers.</summary>
     public static NodeIdGenerator FromPosition(int bits, long position)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(position);
         var generator = new NodeIdGenerator(bits);
-        while (generator.Position < position)
+        while (generator.RandomDrawCount < position)
         {
             generator.NextRandom();
         }
@@ -50,7 +50,7 @@ internal sealed class NodeIdGenerator
 
     private uint NextRandom()
     {
-        Position++;
+        RandomDrawCount++;
         return _random.Next();
     }
 }

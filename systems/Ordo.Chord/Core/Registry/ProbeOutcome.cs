@@ -5,7 +5,7 @@ internal abstract record ProbeOutcome
 {
     private ProbeOutcome() { }
 
-    public sealed record Identified(int Id) : ProbeOutcome;
+    public sealed record RespondedWithId(int Id) : ProbeOutcome;
 
     /// <summary>Somebody answered and did not say an id.</summary>
     public sealed record RespondedWithoutId : ProbeOutcome;

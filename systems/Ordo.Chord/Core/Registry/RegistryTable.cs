@@ -41,7 +41,7 @@ internal sealed class RegistryTable
     public ulong Version { get; }
 
     /// <summary>
-    /// Where the sequence of ids stands after the last node that came (<see cref="NodeIdGenerator.Position"/>).
+    /// Where the sequence of ids stands after the last node that came (<see cref="NodeIdGenerator.RandomDrawCount"/>).
     /// </summary>
     public long IdGeneratorPosition { get; }
 
@@ -105,7 +105,7 @@ internal sealed class RegistryTable
         return new RegistryTable(
             IdBits,
             Version + 1,
-            idGenerator.Position,
+            idGenerator.RandomDrawCount,
             _nodesInRegistrationOrder.Add(added),
             _nodesSortedById.Insert(IndexAtOrAfter(id), added)
         );

@@ -65,11 +65,11 @@ internal static class RegistryTableCodec
     private static RegistryTable? ReadTable(ref ByteReader reader)
     {
         var (bits, version, idGeneratorPosition) = (reader.ReadByte(), reader.ReadVarUInt64(), reader.ReadVarUInt64());
-        var count = reader.ReadBoundedInt32(RegistryTable.MaxNodes);
+        var count = reader.ReadBoundedVarInt32(RegistryTable.MaxNodes);
         var nodes = new List<RegisteredNode>(reader.HasFailed ? 0 : count);
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {
-            nodes.Add(new RegisteredNode(reader.ReadBoundedInt32(int.MaxValue), reader.ReadString()));
+            nodes.Add(new RegisteredNode(reader.ReadBoundedVarInt32(int.MaxValue), reader.ReadString()));
         }
 
         return reader.IsFullyConsumed && idGeneratorPosition <= long.MaxValue

@@ -26,12 +26,12 @@ internal sealed class IterativeLookup(
     private const int MaxQueries = 512;
 
     private readonly HashSet<NodeRef> _seenNodes = [];
-    private readonly List<NodeRef> _precedingNodes = [];
-    private readonly List<NodeRef> _ownerCandidates = [];
-    private readonly HashSet<NodeRef> _presumedOwners = [];
+    private readonly List<NodeRef> _precedingNodesToQuery = [];
+    private readonly List<NodeRef> _ownerCandidatesToQuery = [];
+    private readonly HashSet<NodeRef> _allOwnerCandidatesSeen = [];
     private readonly List<NodeRef> _path = [];
     private LookupStepResponse? _localStepResponse;
-    private NodeRef? _owner;
+    private NodeRef? _bestOwnerSoFar;
     private NodeRef? _closestPrecedingNode;
     private bool _mayHaveCloserOwner;
     private int _queryCount;
@@ -42,7 +42,7 @@ internal sealed class IterativeLookup(
         _localStepResponse = localStep;
         if (localStep.OwnsTarget)
         {
-            _owner = context.Self;
+            _bestOwnerSoFar = context.Self;
             Complete();
             return;
         }
@@ -79,11 +79,11 @@ internal sealed class IterativeLookup(
     /// </summary>
     private void QueryNextNode()
     {
-        var next = RemoveClosestCandidate(_ownerCandidates, static (candidate, target) => candidate.Id - target);
-        if (next is null && (_owner is null || _mayHaveCloserOwner))
+        var next = PopClosestCandidate(_ownerCandidatesToQuery, static (candidate, target) => candidate.Id - target);
+        if (next is null && (_bestOwnerSoFar is null || _mayHaveCloserOwner))
         {
-            next = RemoveClosestCandidate(_precedingNodes, static (candidate, target) => target - candidate.Id);
-            next = _owner is not null && next is not null && !IsClosestPrecedingSoFar(next) ? null : next;
+            next = PopClosestCandidate(_precedingNodesToQuery, static (candidate, target) => target - candidate.Id);
+            next = _bestOwnerSoFar is not null && next is not null && !IsClosestPrecedingSoFar(next) ? null : next;
         }
 
         if (next is null || ++_queryCount > MaxQueries)
@@ -130,15 +130,15 @@ internal sealed class IterativeLookup(
 
         if (step.OwnsTarget)
         {
-            _owner = responder;
+            _bestOwnerSoFar = responder;
             Complete();
         }
-        else if (_presumedOwners.Contains(responder))
+        else if (_allOwnerCandidatesSeen.Contains(responder))
         {
             // The nearest one known to live. Only one that joined before it can be nearer: its predecessor or,
             // if that has died, one that those before both may know.
-            _owner = responder;
-            _ownerCandidates.Clear();
+            _bestOwnerSoFar = responder;
+            _ownerCandidatesToQuery.Clear();
             _mayHaveCloserOwner =
                 step.Predecessor is not { } predecessor || predecessor.Id - target < responder.Id - target;
             if (_mayHaveCloserOwner && step.Predecessor is { } closerOwner)
@@ -170,21 +170,21 @@ internal sealed class IterativeLookup(
         {
             if (_seenNodes.Add(closer))
             {
-                _precedingNodes.Add(closer);
+                _precedingNodesToQuery.Add(closer);
             }
         }
     }
 
     private void AddOwnerCandidate(NodeRef owner)
     {
-        if (_seenNodes.Add(owner) && (_owner is null || owner.Id - target < _owner.Id - target))
+        if (_seenNodes.Add(owner) && (_bestOwnerSoFar is null || owner.Id - target < _bestOwnerSoFar.Id - target))
         {
-            _presumedOwners.Add(owner);
-            _ownerCandidates.Add(owner);
+            _allOwnerCandidatesSeen.Add(owner);
+            _ownerCandidatesToQuery.Add(owner);
         }
     }
 
-    private NodeRef? RemoveClosestCandidate(List<NodeRef> candidates, Func<NodeRef, RingId, RingId> distance)
+    private NodeRef? PopClosestCandidate(List<NodeRef> candidates, Func<NodeRef, RingId, RingId> distance)
     {
         NodeRef? best = null;
         foreach (var candidate in candidates)
@@ -205,11 +205,11 @@ internal sealed class IterativeLookup(
 
     private void Complete()
     {
-        if (_owner is not null && _path.Remove(_owner))
+        if (_bestOwnerSoFar is not null && _path.Remove(_bestOwnerSoFar))
         {
-            _path.Add(_owner);
+            _path.Add(_bestOwnerSoFar);
         }
 
-        callback(new LookupResult(_owner, _path, _timeoutCount));
+        callback(new LookupResult(_bestOwnerSoFar, _path, _timeoutCount));
     }
 }

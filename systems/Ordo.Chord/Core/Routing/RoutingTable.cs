@@ -36,7 +36,7 @@ internal sealed class RoutingTable(ChordOptions options, NodeRef self)
         for (var i = 0; i < following.Count && successors.Count < options.SuccessorListLength; i++)
         {
             var last = successors.Count > 0 ? successors[^1] : self;
-            if (!following[i].Id.IsBetween(last.Id, self.Id))
+            if (!following[i].Id.IsStrictlyBetween(last.Id, self.Id))
             {
                 break;
             }

@@ -37,7 +37,7 @@ internal readonly record struct ElectionRank(int ServerNumber, Zxid HistoryPosit
 /// because their ranks cannot be compared.
 /// </para>
 /// </remarks>
-internal sealed class BullyElection(NodeContext context, ZabHistory history)
+internal sealed class BullyElection(FilesNodeContext context, ZabHistory history)
 {
     /// <summary>A server that has not answered after this time counts as crashed.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(500);
@@ -66,19 +66,19 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     }
 
     /// <summary>The winner, or null during an election.</summary>
-    public int? Leader => _coordinatorMessage?.SenderRank.ServerNumber;
+    public int? LeaderNumber => _coordinatorMessage?.SenderRank.ServerNumber;
 
     /// <summary>The winner's announcement, or null during an election.</summary>
     public CoordinatorMessage? CurrentCoordinatorMessage => _coordinatorMessage;
 
     public Instant NextTickAt { get; private set; } = Instant.DistantFuture;
 
-    private ElectionRank OwnRank => new(context.Self, history.Position);
+    private ElectionRank OwnRank => new(context.OwnServerNumber, history.Position);
 
     private bool IsLeaderEstablished => _coordinatorMessage is { IsLeaderEstablished: true };
 
     /// <summary>Gives up the current leader, if there is one, and schedules an election.</summary>
-    public void Start()
+    public void ClearLeaderAndScheduleElection()
     {
         _coordinatorMessage = null;
         TransitionTo(State.Scheduled, Instant.Max(context.Now, _lastElectionAt + MinElectionInterval));
@@ -123,13 +123,15 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
                 TransitionTo(State.AwaitingCoordinator, context.Now + CoordinatorTimeout);
                 break;
             case HigherRankResponse
-                when Leader == context.Self && !IsLeaderEstablished && sender.HistoryPosition > history.Position:
+                when LeaderNumber == context.OwnServerNumber
+                    && !IsLeaderEstablished
+                    && sender.HistoryPosition > history.Position:
                 context.Print($"LEADER: Resigning, because server {sender.ServerNumber} has a more recent history");
-                Start();
+                ClearLeaderAndScheduleElection();
                 break;
             case LowerRankResponse when _state == State.AwaitingResponses && _awaitedPeers.Remove(sender.ServerNumber):
                 _lowerRankResponseCount++;
-                WinIfAllResponded();
+                DeclareVictoryIfAllResponded();
                 break;
             case CoordinatorMessage coordinator:
                 OnCoordinatorMessage(coordinator);
@@ -142,14 +144,14 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
     /// </summary>
     public void OnDisconnected(int server)
     {
-        if (server == Leader)
+        if (server == LeaderNumber)
         {
             context.Print($"FOLLOWER: Lost connection to leader {server}");
-            Start();
+            ClearLeaderAndScheduleElection();
         }
         else if (_state == State.AwaitingResponses && _awaitedPeers.Remove(server))
         {
-            WinIfAllResponded();
+            DeclareVictoryIfAllResponded();
         }
     }
 
@@ -172,22 +174,22 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
 
     private void SendElectionRequests()
     {
-        context.Print($"Sending out election to {context.Peers.Count} servers");
+        context.Print($"Sending out election to {context.PeerNumbers.Count} servers");
         _lastElectionAt = context.Now;
         _lowerRankResponseCount = 0;
-        _awaitedPeers.UnionWith(context.Peers);
-        foreach (var peer in context.Peers)
+        _awaitedPeers.UnionWith(context.PeerNumbers);
+        foreach (var peer in context.PeerNumbers)
         {
             Send(peer, new ElectionRequest(OwnRank));
         }
 
         TransitionTo(State.AwaitingResponses, context.Now + ResponseTimeout);
-        WinIfAllResponded();
+        DeclareVictoryIfAllResponded();
     }
 
     private void OnElectionRequest(ElectionRank candidate)
     {
-        if (Leader == context.Self)
+        if (LeaderNumber == context.OwnServerNumber)
         {
             // This precedes the answer, so that a higher candidate finds an established leader before it wins.
             SendCoordinatorMessage(candidate.ServerNumber);
@@ -196,17 +198,17 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         var isHigher = OwnRank > candidate;
         Send(candidate.ServerNumber, isHigher ? new HigherRankResponse(OwnRank) : new LowerRankResponse(OwnRank));
 
-        var hasLeaderResigned = candidate.ServerNumber == Leader;
+        var hasLeaderResigned = candidate.ServerNumber == LeaderNumber;
         if (hasLeaderResigned || (isHigher && _state == State.AwaitingCoordinator))
         {
-            Start();
+            ClearLeaderAndScheduleElection();
         }
     }
 
     private void OnCoordinatorMessage(CoordinatorMessage coordinator)
     {
         var claimant = coordinator.SenderRank;
-        if (IsLeaderEstablished || claimant.ServerNumber == Leader)
+        if (IsLeaderEstablished || claimant.ServerNumber == LeaderNumber)
         {
             return;
         }
@@ -226,7 +228,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
         }
     }
 
-    private void WinIfAllResponded()
+    private void DeclareVictoryIfAllResponded()
     {
         if (_awaitedPeers.Count == 0)
         {
@@ -240,7 +242,7 @@ internal sealed class BullyElection(NodeContext context, ZabHistory history)
             $"This server won the election: {_lowerRankResponseCount} servers answered lower_id and none higher_id"
         );
         AcceptCoordinator(new CoordinatorMessage(OwnRank, IsLeaderEstablished: false, context.LeaderToken));
-        foreach (var peer in context.Peers)
+        foreach (var peer in context.PeerNumbers)
         {
             SendCoordinatorMessage(peer);
         }

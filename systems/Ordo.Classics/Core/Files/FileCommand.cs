@@ -9,7 +9,7 @@ namespace Ordo.Classics.Core.Files;
 internal sealed record FileCommand(string Operation, string FileName, string TextToAppend)
 {
     /// <summary>The maximum length of a command, in characters.</summary>
-    public const int MaxLength = 48 * 1024;
+    public const int MaxCommandLineLength = 48 * 1024;
 
     private static readonly char[] AsciiWhitespace = [' ', '\t', '\n', '\r', '\v', '\f'];
 
@@ -25,7 +25,7 @@ internal sealed record FileCommand(string Operation, string FileName, string Tex
     /// </remarks>
     public static bool TryParse(string line, [NotNullWhen(true)] out FileCommand? command)
     {
-        var isValid = line.Length <= MaxLength && !line.Contains('\uFFFD');
+        var isValid = line.Length <= MaxCommandLineLength && !line.Contains('\uFFFD');
         var parts = isValid ? line.Split(AsciiWhitespace, StringSplitOptions.RemoveEmptyEntries) : [];
         command = parts switch
         {

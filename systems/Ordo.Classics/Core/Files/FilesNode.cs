@@ -3,16 +3,16 @@ using Ordo.Primitives;
 namespace Ordo.Classics.Core.Files;
 
 /// <summary>The configuration of one <see cref="FilesNode"/>.</summary>
-/// <param name="Self">The number of this server.</param>
-/// <param name="Servers">The numbers of all servers.</param>
+/// <param name="OwnServerNumber">The number of this server.</param>
+/// <param name="ServerNumbers">The numbers of all servers.</param>
 /// <param name="RequestAndSessionIdSeed">
 /// A large random number, drawn at every start. Request IDs and session IDs count up from it, so they differ from those
 /// of other servers and of earlier runs without being stored.
 /// </param>
-/// <param name="LeaderToken">The server's <see cref="NodeContext.LeaderToken"/>. No other number may reveal it.</param>
+/// <param name="LeaderToken">The server's <see cref="FilesNodeContext.LeaderToken"/>. No other number may reveal it.</param>
 internal sealed record FilesNodeOptions(
-    int Self,
-    IReadOnlyList<int> Servers,
+    int OwnServerNumber,
+    IReadOnlyList<int> ServerNumbers,
     long RequestAndSessionIdSeed,
     long LeaderToken
 )
@@ -28,31 +28,31 @@ internal sealed record FilesNodeOptions(
 internal sealed class FilesNode : INode<Message>
 {
     /// <summary>How long a change waits for its commit. Clients expect a response within five seconds.</summary>
-    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(4);
+    public static readonly TimeSpan WriteCommitTimeout = TimeSpan.FromSeconds(4);
 
-    public const int MaxPendingRequests = 1024;
+    public const int MaxPendingClientWrites = 1024;
 
     private readonly FilesNodeOptions _options;
-    private readonly NodeContext _context;
+    private readonly FilesNodeContext _context;
     private readonly ZabHistory _history;
     private readonly BullyElection _election;
 
     /// <summary>The changes that wait for their commit, by request ID. The oldest comes first.</summary>
-    private readonly SortedList<long, PendingRequest> _pendingRequests = [];
+    private readonly SortedList<long, PendingClientWrite> _pendingClientWrites = [];
 
     private ZabLeader? _leaderRole;
     private ZabFollower? _followerRole;
     private InMemoryFileSystem _fileSystem = new();
     private int _appliedTransactionCount;
 
-    /// <summary>The <see cref="ZabHistory.HistoryResetCount"/> of the history that the files were built from.</summary>
+    /// <summary>The <see cref="ZabHistory.ImportedHistoryDiscardCount"/> of the history that the files were built from.</summary>
     private int? _appliedHistoryResetCount;
     private long _nextRequestOrSessionId;
 
     public FilesNode(FilesNodeOptions options, IReadOnlyList<byte[]> records)
     {
         _options = options;
-        _context = new NodeContext(options.Self, options.Servers, options.LeaderToken);
+        _context = new FilesNodeContext(options.OwnServerNumber, options.ServerNumbers, options.LeaderToken);
         _history = new ZabHistory(_context, records);
         _election = new BullyElection(_context, _history);
         _nextRequestOrSessionId = options.RequestAndSessionIdSeed + 1;
@@ -72,7 +72,7 @@ internal sealed class FilesNode : INode<Message>
         Instant.Min(
             Instant.Min(
                 _election.NextTickAt,
-                _pendingRequests.Count > 0 ? _pendingRequests.Values[0].Deadline : Instant.DistantFuture
+                _pendingClientWrites.Count > 0 ? _pendingClientWrites.Values[0].Deadline : Instant.DistantFuture
             ),
             Instant.Min(
                 _leaderRole?.NextTickAt ?? Instant.DistantFuture,
@@ -88,7 +88,7 @@ internal sealed class FilesNode : INode<Message>
             ImportHistory(imported);
         }
 
-        _election.Start();
+        _election.ClearLeaderAndScheduleElection();
         EndStep();
     }
 
@@ -163,9 +163,9 @@ internal sealed class FilesNode : INode<Message>
             case FollowerMessage followerMessage:
                 _leaderRole?.Receive(sender, followerMessage);
                 break;
-            case LeaderMessage leaderMessage when _followerRole?.Leader == sender:
+            case LeaderMessage leaderMessage when _followerRole?.LeaderNumber == sender:
                 _followerRole.Receive(leaderMessage);
-                if (message is NewLeaderCommit && _followerRole is { IsReady: true, FailureReason: null })
+                if (message is NewLeaderCommit && _followerRole is { CanForwardRequests: true, FailureReason: null })
                 {
                     _election.MarkLeaderEstablished();
                     ForwardPendingRequests(_followerRole);
@@ -180,7 +180,7 @@ internal sealed class FilesNode : INode<Message>
         UpdateRoles();
         while (_context.LoopbackQueue.TryDequeue(out var message))
         {
-            DispatchMessage(_context.Self, message);
+            DispatchMessage(_context.OwnServerNumber, message);
             UpdateRoles();
         }
 
@@ -193,26 +193,28 @@ internal sealed class FilesNode : INode<Message>
         if (_leaderRole?.ResignationReason is { } resignation)
         {
             _context.Print($"LEADER: Resigning, because {resignation}");
-            _election.Start();
+            _election.ClearLeaderAndScheduleElection();
         }
         else if (_followerRole?.FailureReason is { } failure)
         {
-            _context.Print($"FOLLOWER: Leaving leader {_followerRole.Leader}, because {failure}");
-            _election.Start();
+            _context.Print($"FOLLOWER: Leaving leader {_followerRole.LeaderNumber}, because {failure}");
+            _election.ClearLeaderAndScheduleElection();
         }
 
-        if (_election.Leader == _followerRole?.Leader)
+        if (_election.LeaderNumber == _followerRole?.LeaderNumber)
         {
             return;
         }
 
         _context.LoopbackQueue.Clear();
         _leaderRole =
-            _election.Leader == _context.Self ? new ZabLeader(_context, _history, _options.ReplayWindowBytes) : null;
+            _election.LeaderNumber == _context.OwnServerNumber
+                ? new ZabLeader(_context, _history, _options.ReplayWindowBytes)
+                : null;
         _followerRole = _election.CurrentCoordinatorMessage is { } winner
             ? new ZabFollower(_context, _history, winner, sessionId: _nextRequestOrSessionId++)
             : null;
-        _followerRole?.Start();
+        _followerRole?.SendFollowerInfo();
     }
 
     private void OnClientRequest(Address client, FileCommand command)
@@ -223,15 +225,20 @@ internal sealed class FilesNode : INode<Message>
             return;
         }
 
-        if (_pendingRequests.Count >= MaxPendingRequests)
+        if (_pendingClientWrites.Count >= MaxPendingClientWrites)
         {
             Respond(client, $"    SERVER: ERROR: TOO MANY PENDING COMMANDS, '{command}' NOT COMMITTED\n");
             return;
         }
 
-        var request = new PendingRequest(_nextRequestOrSessionId++, client, command, _context.Now + RequestTimeout);
-        _pendingRequests.Add(request.Id, request);
-        if (_followerRole is { IsReady: true })
+        var request = new PendingClientWrite(
+            _nextRequestOrSessionId++,
+            client,
+            command,
+            _context.Now + WriteCommitTimeout
+        );
+        _pendingClientWrites.Add(request.Id, request);
+        if (_followerRole is { CanForwardRequests: true })
         {
             ForwardRequest(_followerRole, request);
         }
@@ -248,28 +255,30 @@ internal sealed class FilesNode : INode<Message>
             .Transactions.Skip(_appliedTransactionCount)
             .Select(logged => logged.RequestId)
             .ToHashSet();
-        foreach (var request in _pendingRequests.Values.Where(request => !loggedIds.Contains(request.Id)))
+        foreach (var request in _pendingClientWrites.Values.Where(request => !loggedIds.Contains(request.Id)))
         {
             ForwardRequest(follower, request);
         }
     }
 
-    private static void ForwardRequest(ZabFollower follower, PendingRequest request)
+    private static void ForwardRequest(ZabFollower follower, PendingClientWrite request)
     {
-        request.WasSent = true;
-        follower.SendRequest(request.Command, request.Id);
+        request.WasForwardedToLeader = true;
+        follower.ForwardWriteToLeader(request.Command, request.Id);
     }
 
     private void FailExpiredRequests()
     {
         while (
-            _pendingRequests.Count > 0 && _pendingRequests.Values[0] is var request && request.Deadline <= _context.Now
+            _pendingClientWrites.Count > 0
+            && _pendingClientWrites.Values[0] is var request
+            && request.Deadline <= _context.Now
         )
         {
-            _pendingRequests.RemoveAt(0);
+            _pendingClientWrites.RemoveAt(0);
             Respond(
                 request.Client,
-                request.WasSent
+                request.WasForwardedToLeader
                     ? $"    SERVER: ERROR: OUTCOME UNKNOWN, '{request.Command}'\n"
                     : $"    SERVER: ERROR: NO QUORUM, '{request.Command}' NOT COMMITTED\n"
             );
@@ -279,12 +288,12 @@ internal sealed class FilesNode : INode<Message>
     /// <summary>Brings the files up to date within one step, so a reader never sees a part of a replay.</summary>
     private void ApplyCommitted()
     {
-        var isRebuilt = _appliedHistoryResetCount != _history.HistoryResetCount;
+        var isRebuilt = _appliedHistoryResetCount != _history.ImportedHistoryDiscardCount;
         if (isRebuilt)
         {
             _fileSystem = new InMemoryFileSystem();
             _appliedTransactionCount = 0;
-            _appliedHistoryResetCount = _history.HistoryResetCount;
+            _appliedHistoryResetCount = _history.ImportedHistoryDiscardCount;
         }
         else if (_appliedTransactionCount == _history.CommittedCount)
         {
@@ -297,7 +306,7 @@ internal sealed class FilesNode : INode<Message>
         foreach (var transaction in transactions)
         {
             var response = _fileSystem.ApplyCommand(transaction.Command);
-            if (_pendingRequests.Remove(transaction.RequestId, out var request))
+            if (_pendingClientWrites.Remove(transaction.RequestId, out var request))
             {
                 Respond(request.Client, response);
             }
@@ -306,9 +315,9 @@ internal sealed class FilesNode : INode<Message>
 
     private void Respond(Address client, string text) => _context.Effects.Send(client, new ClientResponse(text));
 
-    private sealed record PendingRequest(long Id, Address Client, FileCommand Command, Instant Deadline)
+    private sealed record PendingClientWrite(long Id, Address Client, FileCommand Command, Instant Deadline)
     {
         /// <summary>Whether any leader may have received the request.</summary>
-        public bool WasSent { get; set; }
+        public bool WasForwardedToLeader { get; set; }
     }
 }

@@ -22,7 +22,7 @@ internal sealed record LowerRankResponse(ElectionRank SenderRank) : ElectionMess
 /// <summary>Announces that the sender has won.</summary>
 /// <param name="SenderRank">The winner.</param>
 /// <param name="IsLeaderEstablished">Whether a quorum already follows it.</param>
-/// <param name="LeaderToken">The winner's <see cref="NodeContext.LeaderToken"/>.</param>
+/// <param name="LeaderToken">The winner's <see cref="FilesNodeContext.LeaderToken"/>.</param>
 internal sealed record CoordinatorMessage(ElectionRank SenderRank, bool IsLeaderEstablished, long LeaderToken)
     : ElectionMessage(SenderRank);
 
@@ -54,7 +54,8 @@ internal sealed record EpochAck : FollowerMessage;
 internal sealed record NewLeaderAck : FollowerMessage;
 
 /// <summary>Asks the leader to order a client's change.</summary>
-internal sealed record TransactionRequest(FileCommand Command, int Origin, long RequestId) : FollowerMessage;
+internal sealed record TransactionRequest(FileCommand Command, int OriginServerNumber, long RequestId)
+    : FollowerMessage;
 
 /// <summary>Confirms that a proposal is durable on the follower.</summary>
 internal sealed record TransactionAck(Transaction Transaction) : FollowerMessage;
@@ -74,8 +75,8 @@ internal sealed record HistoryConflict : LeaderMessage;
 /// <summary>Proposes a new epoch. This is NEWEPOCH in the paper.</summary>
 internal sealed record NewEpoch(long Epoch) : LeaderMessage;
 
-/// <summary>Starts the replay of the leader's history after its first <paramref name="PrefixLength"/> entries.</summary>
-internal sealed record HistoryReplay(int PrefixLength) : LeaderMessage;
+/// <summary>Starts the replay of the leader's history after its first <paramref name="KeptPrefixLength"/> entries.</summary>
+internal sealed record HistoryReplay(int KeptPrefixLength) : LeaderMessage;
 
 /// <summary>Ends the replay and asks the follower to adopt the history. This is NEWLEADER in the paper.</summary>
 internal sealed record NewLeader(long Epoch, int CommittedCount) : LeaderMessage;

@@ -14,12 +14,12 @@ internal readonly record struct Zxid(long Epoch, long Counter)
 /// <summary>A change with its position in the total order.</summary>
 /// <param name="Zxid">The position.</param>
 /// <param name="Command">The change.</param>
-/// <param name="Origin">The server that the client is connected to, or <see cref="ReplayOrigin"/>.</param>
+/// <param name="OriginServerNumber">The server that the client is connected to, or <see cref="ReplayedOriginSentinel"/>.</param>
 /// <param name="RequestId">Lets that server recognize its request, even among identical commands.</param>
-internal sealed record Transaction(Zxid Zxid, FileCommand Command, int Origin, long RequestId)
+internal sealed record Transaction(Zxid Zxid, FileCommand Command, int OriginServerNumber, long RequestId)
 {
     /// <summary>The origin of a transaction that is replayed from a history.</summary>
-    public const int ReplayOrigin = -1;
+    public const int ReplayedOriginSentinel = -1;
 
     /// <summary>Returns the transaction's line in a history file.</summary>
     public override string ToString() => $"{Command} {Zxid.Epoch} {Zxid.Counter}";

@@ -32,7 +32,7 @@ internal sealed class ZabLeader
     /// The timeout during a replay, like ZooKeeper's initLimit. Adopting a long history takes a while, and an
     /// interrupted replay starts over.
     /// </summary>
-    public static readonly TimeSpan ReplayTimeout = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan SessionTimeoutDuringReplay = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(200);
 
@@ -48,13 +48,13 @@ internal sealed class ZabLeader
     /// <summary>The approximate size of a replayed transaction without its command.</summary>
     private const int TransactionOverheadBytes = 64;
 
-    private readonly NodeContext _context;
+    private readonly FilesNodeContext _context;
     private readonly ZabHistory _ownHistory;
     private readonly int _replayWindowBytes;
-    private readonly SortedDictionary<int, FollowerSession> _sessions = [];
+    private readonly SortedDictionary<int, FollowerSession> _followerSessions = [];
 
     /// <summary>The initial history of the epoch, followed by the proposals of the epoch.</summary>
-    private readonly List<Transaction> _epochTransactions;
+    private readonly List<Transaction> _historyAndProposals;
     private readonly int _initialHistoryLength;
     private readonly Zxid _initialHistoryPosition;
 
@@ -68,13 +68,13 @@ internal sealed class ZabLeader
     /// <param name="replayWindowBytes">
     /// How much history is sent to a follower before it must confirm the receipt.
     /// </param>
-    public ZabLeader(NodeContext context, ZabHistory ownHistory, int replayWindowBytes)
+    public ZabLeader(FilesNodeContext context, ZabHistory ownHistory, int replayWindowBytes)
     {
         _context = context;
         _ownHistory = ownHistory;
         _replayWindowBytes = replayWindowBytes;
-        _epochTransactions = [.. ownHistory.Transactions];
-        _initialHistoryLength = _epochTransactions.Count;
+        _historyAndProposals = [.. ownHistory.Transactions];
+        _initialHistoryLength = _historyAndProposals.Count;
         _initialHistoryPosition = ownHistory.Position;
         _committedCount = ownHistory.CommittedCount;
         NextTickAt = context.Now + HeartbeatInterval;
@@ -106,7 +106,8 @@ internal sealed class ZabLeader
     public string? ResignationReason { get; private set; }
 
     /// <summary>The servers that do not follow this leader at the moment.</summary>
-    public IEnumerable<int> DisconnectedPeers => _context.Peers.Where(peer => !_sessions.ContainsKey(peer));
+    public IEnumerable<int> DisconnectedPeers =>
+        _context.PeerNumbers.Where(peer => !_followerSessions.ContainsKey(peer));
 
     /// <summary>
     /// Whether no connected server has ever adopted a history. It is enough to check the leader, because it resigns if
@@ -122,7 +123,7 @@ internal sealed class ZabLeader
             return;
         }
 
-        if (!_sessions.TryGetValue(server, out var session))
+        if (!_followerSessions.TryGetValue(server, out var session))
         {
             return;
         }
@@ -151,7 +152,7 @@ internal sealed class ZabLeader
 
     public void OnDisconnected(int server)
     {
-        if (_sessions.Remove(server, out var session))
+        if (_followerSessions.Remove(server, out var session))
         {
             _context.Print($"LEADER: Lost connection to server {server}");
             ResignIfQuorumIsLost(session);
@@ -163,12 +164,12 @@ internal sealed class ZabLeader
     {
         NextTickAt = _context.Now + HeartbeatInterval;
         _heartbeatNumber++;
-        foreach (var (server, session) in _sessions.ToList())
+        foreach (var (server, session) in _followerSessions.ToList())
         {
             var timeout = session.Stage is FollowerStage.Replaying or FollowerStage.NewLeaderProposed
-                ? ReplayTimeout
+                ? SessionTimeoutDuringReplay
                 : SessionTimeout;
-            if (server != _context.Self && _context.Now - session.LastSeenAt > timeout)
+            if (server != _context.OwnServerNumber && _context.Now - session.LastSeenAt > timeout)
             {
                 OnDisconnected(server);
             }
@@ -194,19 +195,19 @@ internal sealed class ZabLeader
         }
 
         OnDisconnected(server); // A new connection ends the previous session.
-        if (!_context.EpochJumpLimiter.TryAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
+        if (!_context.EpochJumpLimiter.TryRaiseToAllow(info.AcceptedEpoch, _ownHistory.HighestEpoch, _context.Now))
         {
             _context.Print($"LEADER: Ignoring server {server} for now, because its epoch is too far ahead");
             return;
         }
 
         var session = new FollowerSession(server, info, _heartbeatNumber) { LastSeenAt = _context.Now };
-        _sessions[server] = session;
+        _followerSessions[server] = session;
         _context.Send(server, new LeaderInfo(info.SessionId));
 
         if (_phase == Phase.AwaitingQuorum)
         {
-            OnFollowerBeforeQuorum(session);
+            OnFollowerJoinedBeforeQuorum(session);
         }
         else if (info.AcceptedEpoch > _epoch)
         {
@@ -220,7 +221,7 @@ internal sealed class ZabLeader
         }
     }
 
-    private void OnFollowerBeforeQuorum(FollowerSession session)
+    private void OnFollowerJoinedBeforeQuorum(FollowerSession session)
     {
         if (session.FollowerInfo.SenderRank.HistoryPosition > _initialHistoryPosition)
         {
@@ -230,14 +231,14 @@ internal sealed class ZabLeader
         {
             RejectFollower(session);
         }
-        else if (!CanVote(session))
+        else if (!CanFollowerCountInQuorum(session))
         {
-            ReportEmptyFollower(session);
+            PrintEmptyFollowerWarning(session);
         }
         else
         {
             ProposeEpochIfQuorumConnected();
-            if (_phase == Phase.AwaitingQuorum && IsNewCluster && _sessions.Count == _context.QuorumSize)
+            if (_phase == Phase.AwaitingQuorum && IsNewCluster && _followerSessions.Count == _context.QuorumSize)
             {
                 _context.Print(
                     "LEADER: Waiting before starting a new cluster, in case one of these servers has a history: "
@@ -247,14 +248,14 @@ internal sealed class ZabLeader
         }
     }
 
-    private void ReportEmptyFollower(FollowerSession session)
+    private void PrintEmptyFollowerWarning(FollowerSession session)
     {
         _context.Print(
             $"LEADER: Server {session.ServerNumber} is new or has lost its data, so it cannot vote until a quorum of servers "
                 + "with data has brought it up to date"
         );
-        var emptyCount = _sessions.Values.Count(other => !CanVote(other));
-        var serverCount = _context.Peers.Count + 1;
+        var emptyCount = _followerSessions.Values.Count(other => !CanFollowerCountInQuorum(other));
+        var serverCount = _context.PeerNumbers.Count + 1;
         if (serverCount - emptyCount < _context.QuorumSize)
         {
             _context.Print(
@@ -268,7 +269,7 @@ internal sealed class ZabLeader
     /// A server that has never accepted an epoch may have lost its disk, and with it transactions that it acknowledged.
     /// It counts only in a new cluster.
     /// </summary>
-    private bool CanVote(FollowerSession session) => IsNewCluster || !session.HasEmptyState;
+    private bool CanFollowerCountInQuorum(FollowerSession session) => IsNewCluster || !session.HasNeverAcceptedEpoch;
 
     /// <summary>Whether every server is connected, or a quorum has been connected for the bootstrap delay.</summary>
     /// <remarks>
@@ -277,7 +278,7 @@ internal sealed class ZabLeader
     /// </remarks>
     private bool CanBootstrap()
     {
-        var waitedCount = _sessions.Values.Count(session =>
+        var waitedCount = _followerSessions.Values.Count(session =>
             _heartbeatNumber - session.OpenedAtHeartbeatNumber >= BootstrapDelayHeartbeats
         );
         return !DisconnectedPeers.Any() || waitedCount >= _context.QuorumSize;
@@ -286,7 +287,7 @@ internal sealed class ZabLeader
     /// <summary>Sends NEWEPOCH once a quorum has connected. Every member of that quorum must acknowledge it.</summary>
     private void ProposeEpochIfQuorumConnected()
     {
-        var quorum = _sessions.Values.Where(CanVote).ToList();
+        var quorum = _followerSessions.Values.Where(CanFollowerCountInQuorum).ToList();
         if (quorum.Count < _context.QuorumSize || (IsNewCluster && !CanBootstrap()))
         {
             return;
@@ -304,10 +305,10 @@ internal sealed class ZabLeader
     private void OnEpochAck(FollowerSession session)
     {
         session.Stage = FollowerStage.EpochAccepted;
-        if (_sessions.Values.All(other => other.Stage != FollowerStage.EpochProposed))
+        if (_followerSessions.Values.All(other => other.Stage != FollowerStage.EpochProposed))
         {
             _phase = Phase.Synchronization;
-            foreach (var follower in _sessions.Values.ToList())
+            foreach (var follower in _followerSessions.Values.ToList())
             {
                 AdmitFollower(follower);
             }
@@ -321,10 +322,10 @@ internal sealed class ZabLeader
     /// quorum has lost data. A server that has only imported a file has not been part of a cluster.
     /// </remarks>
     private bool HasConflictingHistory(FollowerSession session) =>
-        session.FollowerInfo.SenderRank.HistoryPosition.Epoch > 0 && !HasCommittedPrefix(session);
+        session.FollowerInfo.SenderRank.HistoryPosition.Epoch > 0 && !ContainsFollowerCommittedPrefix(session);
 
     /// <summary>Whether this history starts with the transactions that the follower has committed.</summary>
-    private bool HasCommittedPrefix(FollowerSession session) =>
+    private bool ContainsFollowerCommittedPrefix(FollowerSession session) =>
         _ownHistory.GetPrefixChecksum(session.FollowerInfo.CommittedCount) == session.FollowerInfo.CommittedChecksum;
 
     private void RejectFollower(FollowerSession session)
@@ -333,7 +334,7 @@ internal sealed class ZabLeader
             $"LEADER: ERROR: Server {session.ServerNumber} has committed a different history. {ZabHistory.ConflictRecoveryHint}"
         );
         _context.Send(session.ServerNumber, new HistoryConflict());
-        _sessions.Remove(session.ServerNumber);
+        _followerSessions.Remove(session.ServerNumber);
     }
 
     // Phase 2: synchronization. A follower that joins during the broadcast phase goes through it alone.
@@ -351,7 +352,7 @@ internal sealed class ZabLeader
         {
             RejectFollower(session);
         }
-        else if (session.HasEmptyState && session.Stage != FollowerStage.EpochAccepted)
+        else if (session.HasNeverAcceptedEpoch && session.Stage != FollowerStage.EpochAccepted)
         {
             session.Stage = FollowerStage.AwaitingLeadershipConfirmation;
             session.AwaitedHeartbeatNumber = _heartbeatNumber + 1;
@@ -371,7 +372,9 @@ internal sealed class ZabLeader
         }
 
         foreach (
-            var waiting in _sessions.Values.Where(other => other.Stage == FollowerStage.AwaitingLeadershipConfirmation)
+            var waiting in _followerSessions.Values.Where(other =>
+                other.Stage == FollowerStage.AwaitingLeadershipConfirmation
+            )
         )
         {
             if (
@@ -389,8 +392,10 @@ internal sealed class ZabLeader
     private void BeginReplay(FollowerSession session)
     {
         session.Stage = FollowerStage.Replaying;
-        session.ReplayedTransactionCount = HasCommittedPrefix(session) ? session.FollowerInfo.CommittedCount : 0;
-        var missingCount = _epochTransactions.Count - session.ReplayedTransactionCount;
+        session.ReplayedTransactionCount = ContainsFollowerCommittedPrefix(session)
+            ? session.FollowerInfo.CommittedCount
+            : 0;
+        var missingCount = _historyAndProposals.Count - session.ReplayedTransactionCount;
         if (missingCount > 0)
         {
             var extent =
@@ -406,11 +411,11 @@ internal sealed class ZabLeader
     private void ContinueReplay(FollowerSession session)
     {
         var sentBytes = 0;
-        while (session.ReplayedTransactionCount < _epochTransactions.Count && sentBytes < _replayWindowBytes)
+        while (session.ReplayedTransactionCount < _historyAndProposals.Count && sentBytes < _replayWindowBytes)
         {
-            var transaction = _epochTransactions[session.ReplayedTransactionCount] with
+            var transaction = _historyAndProposals[session.ReplayedTransactionCount] with
             {
-                Origin = Transaction.ReplayOrigin,
+                OriginServerNumber = Transaction.ReplayedOriginSentinel,
             };
             var isCommitted = session.ReplayedTransactionCount < _committedCount;
             _context.Send(
@@ -421,7 +426,7 @@ internal sealed class ZabLeader
             session.ReplayedTransactionCount++;
         }
 
-        if (session.ReplayedTransactionCount < _epochTransactions.Count)
+        if (session.ReplayedTransactionCount < _historyAndProposals.Count)
         {
             session.AwaitedHeartbeatNumber = ++_heartbeatNumber;
             _context.Send(session.ServerNumber, new Heartbeat(_heartbeatNumber));
@@ -453,21 +458,21 @@ internal sealed class ZabLeader
 
     private void Propose(TransactionRequest request)
     {
-        if (_epochTransactions.Count - _committedCount >= MaxUncommittedTransactions)
+        if (_historyAndProposals.Count - _committedCount >= MaxUncommittedTransactions)
         {
             return;
         }
 
-        var zxid = new Zxid(_epoch, _epochTransactions.Count - _initialHistoryLength);
-        var transaction = new Transaction(zxid, request.Command, request.Origin, request.RequestId);
-        _epochTransactions.Add(transaction);
+        var zxid = new Zxid(_epoch, _historyAndProposals.Count - _initialHistoryLength);
+        var transaction = new Transaction(zxid, request.Command, request.OriginServerNumber, request.RequestId);
+        _historyAndProposals.Add(transaction);
         Broadcast(new TransactionProposal(transaction), FollowerStage.NewLeaderProposed);
     }
 
     /// <summary>Followers log proposals in order, so an acknowledgment covers all earlier proposals too.</summary>
     private void OnTransactionAck(FollowerSession session, Zxid zxid)
     {
-        if (zxid.Epoch == _epoch && zxid.Counter < _epochTransactions.Count - _initialHistoryLength)
+        if (zxid.Epoch == _epoch && zxid.Counter < _historyAndProposals.Count - _initialHistoryLength)
         {
             session.DurableTransactionCount = _initialHistoryLength + (int)zxid.Counter + 1;
             AdvanceCommit();
@@ -478,7 +483,7 @@ internal sealed class ZabLeader
     {
         while (HasSynchronizedQuorum(session => session.DurableTransactionCount > _committedCount))
         {
-            Broadcast(new TransactionCommit(_epochTransactions[_committedCount]), FollowerStage.NewLeaderProposed);
+            Broadcast(new TransactionCommit(_historyAndProposals[_committedCount]), FollowerStage.NewLeaderProposed);
             _committedCount++;
         }
     }
@@ -488,14 +493,14 @@ internal sealed class ZabLeader
     /// </summary>
     private void Broadcast(LeaderMessage message, FollowerStage minimumStage)
     {
-        foreach (var session in _sessions.Values.Where(session => session.Stage >= minimumStage))
+        foreach (var session in _followerSessions.Values.Where(session => session.Stage >= minimumStage))
         {
             _context.Send(session.ServerNumber, message);
         }
     }
 
     private bool HasSynchronizedQuorum(Func<FollowerSession, bool> condition) =>
-        _sessions.Values.Count(session => session.Stage == FollowerStage.Synchronized && condition(session))
+        _followerSessions.Values.Count(session => session.Stage == FollowerStage.Synchronized && condition(session))
         >= _context.QuorumSize;
 
     private void ResignIfQuorumIsLost(FollowerSession closedSession)
@@ -504,7 +509,8 @@ internal sealed class ZabLeader
         {
             Phase.AwaitingQuorum => false,
             Phase.Discovery => closedSession.Stage >= FollowerStage.EpochProposed,
-            _ => _sessions.Values.Count(session => session.Stage >= FollowerStage.Replaying) < _context.QuorumSize,
+            _ => _followerSessions.Values.Count(session => session.Stage >= FollowerStage.Replaying)
+                < _context.QuorumSize,
         };
         if (isLost)
         {
@@ -520,7 +526,7 @@ internal sealed class ZabLeader
         public long OpenedAtHeartbeatNumber => openedAtHeartbeat;
 
         /// <summary>Whether the follower has never accepted an epoch, as far as its disk shows.</summary>
-        public bool HasEmptyState => info.AcceptedEpoch == 0;
+        public bool HasNeverAcceptedEpoch => info.AcceptedEpoch == 0;
 
         public FollowerStage Stage { get; set; }
         public Instant LastSeenAt { get; set; }
@@ -538,7 +544,12 @@ internal sealed class ZabLeader
 }
 
 /// <summary>The follower role of Zab. An instance serves one session with one leader.</summary>
-internal sealed class ZabFollower(NodeContext context, ZabHistory history, CoordinatorMessage winner, long sessionId)
+internal sealed class ZabFollower(
+    FilesNodeContext context,
+    ZabHistory history,
+    CoordinatorMessage winner,
+    long sessionId
+)
 {
     /// <summary>A rejected follower waits this long, because only the operator can resolve a conflict.</summary>
     private static readonly TimeSpan ConflictRetryDelay = TimeSpan.FromSeconds(5);
@@ -556,29 +567,30 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
         Broadcast,
     }
 
-    public int Leader => winner.SenderRank.ServerNumber;
+    public int LeaderNumber => winner.SenderRank.ServerNumber;
 
     /// <summary>Whether the leader is established and accepts requests from this follower.</summary>
-    public bool IsReady => _phase == Phase.Broadcast;
+    public bool CanForwardRequests => _phase == Phase.Broadcast;
 
     /// <summary>Why this server must stop following the leader, or null.</summary>
     public string? FailureReason { get; private set; }
 
-    public Instant NextTickAt => Leader == context.Self ? Instant.DistantFuture : _leaderLastSeenAt + LeaderTimeout;
+    public Instant NextTickAt =>
+        LeaderNumber == context.OwnServerNumber ? Instant.DistantFuture : _leaderLastSeenAt + LeaderSilenceTimeout;
 
-    private TimeSpan LeaderTimeout =>
+    private TimeSpan LeaderSilenceTimeout =>
         _phase switch
         {
-            Phase.Replay => ZabLeader.ReplayTimeout,
+            Phase.Replay => ZabLeader.SessionTimeoutDuringReplay,
             Phase.Rejected => ConflictRetryDelay,
             _ => ZabLeader.SessionTimeout,
         };
 
-    public void Start()
+    public void SendFollowerInfo()
     {
-        var rank = new ElectionRank(context.Self, history.Position);
+        var rank = new ElectionRank(context.OwnServerNumber, history.Position);
         var checksum = history.GetPrefixChecksum(history.CommittedCount)!.Value;
-        Send(
+        SendToLeader(
             new FollowerInfo(
                 rank,
                 sessionId,
@@ -590,8 +602,8 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
         );
     }
 
-    public void SendRequest(FileCommand command, long requestId) =>
-        Send(new TransactionRequest(command, context.Self, requestId));
+    public void ForwardWriteToLeader(FileCommand command, long requestId) =>
+        SendToLeader(new TransactionRequest(command, context.OwnServerNumber, requestId));
 
     public void Receive(LeaderMessage message)
     {
@@ -607,7 +619,7 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
                 _phase = Phase.Discovery;
                 break;
             case (_, Heartbeat heartbeat):
-                Send(new HeartbeatAck(heartbeat.Number));
+                SendToLeader(new HeartbeatAck(heartbeat.Number));
                 break;
             case (_, NewEpoch proposal) when !IsEpochPlausible(proposal.Epoch):
             case (_, NewLeader newLeader) when !IsEpochPlausible(newLeader.Epoch):
@@ -617,18 +629,18 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
             // Phase 1: discovery.
             case (Phase.Discovery, HistoryConflict):
                 context.Print(
-                    $"FOLLOWER: ERROR: Leader {Leader} has a different history. {ZabHistory.ConflictRecoveryHint}"
+                    $"FOLLOWER: ERROR: Leader {LeaderNumber} has a different history. {ZabHistory.ConflictRecoveryHint}"
                 );
                 _phase = Phase.Rejected;
                 break;
             case (Phase.Discovery, NewEpoch proposal) when proposal.Epoch > history.AcceptedEpoch:
                 history.AcceptEpoch(proposal.Epoch);
-                Send(new EpochAck());
+                SendToLeader(new EpochAck());
                 break;
 
             // Phase 2: synchronization. Readers see the old files until the whole replay is adopted.
-            case (Phase.Discovery, HistoryReplay replay) when CanTruncateTo(replay.PrefixLength):
-                history.BeginReplay(replay.PrefixLength);
+            case (Phase.Discovery, HistoryReplay replay) when CanTruncateTo(replay.KeptPrefixLength):
+                history.BeginReplay(replay.KeptPrefixLength);
                 _phase = Phase.Replay;
                 break;
             case (Phase.Replay, TransactionCommit commit):
@@ -641,8 +653,8 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
                 OnNewLeader(proposal);
                 break;
             case (Phase.Synchronized, NewLeaderCommit):
-                context.Print(Leader == context.Self ? "I AM THE LEADER" : "I AM NOT THE LEADER");
-                context.Print($"FOLLOWER: New leader is {Leader}");
+                context.Print(LeaderNumber == context.OwnServerNumber ? "I AM THE LEADER" : "I AM NOT THE LEADER");
+                context.Print($"FOLLOWER: New leader is {LeaderNumber}");
                 _phase = Phase.Broadcast;
                 break;
 
@@ -670,7 +682,8 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
     }
 
     private bool IsEpochPlausible(long epoch) =>
-        Leader == context.Self || context.EpochJumpLimiter.TryAllow(epoch, history.HighestEpoch, context.Now);
+        LeaderNumber == context.OwnServerNumber
+        || context.EpochJumpLimiter.TryRaiseToAllow(epoch, history.HighestEpoch, context.Now);
 
     /// <summary>A replay may replace an imported history, but nothing that was committed in a cluster.</summary>
     private bool CanTruncateTo(int count) =>
@@ -684,14 +697,14 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
         history.AdoptReplay(proposal.Epoch);
         history.Commit(proposal.CommittedCount);
         _phase = Phase.Synchronized;
-        Send(new NewLeaderAck());
+        SendToLeader(new NewLeaderAck());
     }
 
     private void OnProposal(Transaction transaction)
     {
         history.Append(transaction);
         context.Print($"FOLLOWER: Acknowledging transaction {transaction.Command}");
-        Send(new TransactionAck(transaction));
+        SendToLeader(new TransactionAck(transaction));
     }
 
     /// <summary>
@@ -713,5 +726,5 @@ internal sealed class ZabFollower(NodeContext context, ZabHistory history, Coord
         }
     }
 
-    private void Send(FollowerMessage message) => context.Send(Leader, message);
+    private void SendToLeader(FollowerMessage message) => context.Send(LeaderNumber, message);
 }

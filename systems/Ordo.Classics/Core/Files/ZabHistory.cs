@@ -14,7 +14,7 @@ internal sealed class ZabHistory
         "Both servers keep their files. Choose the history file to continue from and copy it. Then stop all servers, "
         + "move their data directories away, and start each server with the copy as its history file.";
 
-    private readonly NodeContext _context;
+    private readonly FilesNodeContext _context;
     private readonly ByteWriter _recordWriter = new();
     private readonly List<Transaction> _transactions = [];
 
@@ -23,9 +23,9 @@ internal sealed class ZabHistory
 
     /// <summary>The transactions of an unfinished replay. They have no effect until the replay is adopted.</summary>
     private List<Transaction> _replayedTransactions = [];
-    private int _replayPrefixLength;
+    private int _prefixLengthKeptByReplay;
 
-    public ZabHistory(NodeContext context, IReadOnlyList<byte[]> records)
+    public ZabHistory(FilesNodeContext context, IReadOnlyList<byte[]> records)
     {
         _context = context;
         foreach (var record in records)
@@ -69,7 +69,7 @@ internal sealed class ZabHistory
     public long ClusterId { get; private set; }
 
     /// <summary>How often a replay has replaced the transactions of an imported file.</summary>
-    public int HistoryResetCount { get; private set; }
+    public int ImportedHistoryDiscardCount { get; private set; }
 
     /// <summary>How recent the history is: the current epoch, and the number of transactions logged in it.</summary>
     /// <remarks>
@@ -94,23 +94,24 @@ internal sealed class ZabHistory
     /// <summary>Returns the checksum of the first transactions, or null if there are fewer.</summary>
     public ulong? GetPrefixChecksum(int count) => count < _prefixChecksums.Count ? _prefixChecksums[count] : null;
 
-    public void AcceptEpoch(long epoch) => WriteRecord(RecordKind.AcceptEpoch, epoch);
+    public void AcceptEpoch(long epoch) => PersistAndApplyRecord(RecordKind.AcceptEpoch, epoch);
 
-    public void Append(Transaction transaction) => WriteRecord(RecordKind.Append, transaction);
+    public void Append(Transaction transaction) => PersistAndApplyRecord(RecordKind.Append, transaction);
 
     /// <summary>Marks the first transactions as committed.</summary>
     public void Commit(int count)
     {
         if (count > CommittedCount)
         {
-            WriteRecord(RecordKind.Commit, count);
+            PersistAndApplyRecord(RecordKind.Commit, count);
         }
     }
 
     /// <summary>Starts to collect the transactions that will replace all but the first ones.</summary>
-    public void BeginReplay(int prefixLength) => WriteRecord(RecordKind.BeginReplay, prefixLength);
+    public void BeginReplay(int prefixLength) => PersistAndApplyRecord(RecordKind.BeginReplay, prefixLength);
 
-    public void AppendToReplay(Transaction transaction) => WriteRecord(RecordKind.AppendToReplay, transaction);
+    public void AppendToReplay(Transaction transaction) =>
+        PersistAndApplyRecord(RecordKind.AppendToReplay, transaction);
 
     /// <summary>Returns whether the replay so far results in a history that the leader of an epoch can have.</summary>
     /// <remarks>
@@ -120,7 +121,7 @@ internal sealed class ZabHistory
     public bool IsReplayValid(long epoch, int committedCount)
     {
         var previous = new Zxid(Epoch: 0, Counter: -1);
-        foreach (var transaction in _transactions.Take(_replayPrefixLength).Concat(_replayedTransactions))
+        foreach (var transaction in _transactions.Take(_prefixLengthKeptByReplay).Concat(_replayedTransactions))
         {
             var zxid = transaction.Zxid;
             var mayBeImported = transaction.RequestId == 0 && zxid.Epoch < epoch;
@@ -134,23 +135,28 @@ internal sealed class ZabHistory
             previous = zxid;
         }
 
-        return epoch > 0 && committedCount <= _replayPrefixLength + _replayedTransactions.Count;
+        return epoch > 0 && committedCount <= _prefixLengthKeptByReplay + _replayedTransactions.Count;
     }
 
     /// <summary>
     /// Switches to the replayed history and its epoch. One small record does that, so the switch is atomic however long
     /// the replay was. A server that crashes earlier recovers its old history.
     /// </summary>
-    public void AdoptReplay(long epoch) => WriteRecord(RecordKind.AdoptReplay, epoch);
+    public void AdoptReplay(long epoch) => PersistAndApplyRecord(RecordKind.AdoptReplay, epoch);
 
     private static Transaction ReadTransaction(ref ByteReader reader)
     {
         var zxid = new Zxid(reader.ReadVarInt64(), reader.ReadVarInt64());
         var command = new FileCommand(reader.ReadString(), reader.ReadString(), reader.ReadString());
-        return new Transaction(zxid, command, Origin: (int)reader.ReadVarInt64(), RequestId: reader.ReadVarInt64());
+        return new Transaction(
+            zxid,
+            command,
+            OriginServerNumber: (int)reader.ReadVarInt64(),
+            RequestId: reader.ReadVarInt64()
+        );
     }
 
-    private void WriteRecord(RecordKind kind, long number)
+    private void PersistAndApplyRecord(RecordKind kind, long number)
     {
         _recordWriter.Clear();
         _recordWriter.WriteByte((byte)kind);
@@ -158,12 +164,12 @@ internal sealed class ZabHistory
         PersistAndApply(_recordWriter.ToArray());
     }
 
-    private void WriteRecord(RecordKind kind, Transaction transaction)
+    private void PersistAndApplyRecord(RecordKind kind, Transaction transaction)
     {
         _recordWriter.Clear();
         _recordWriter.WriteByte((byte)kind);
         WriteTransactionContent(transaction);
-        _recordWriter.WriteVarInt64(transaction.Origin);
+        _recordWriter.WriteVarInt64(transaction.OriginServerNumber);
         _recordWriter.WriteVarInt64(transaction.RequestId);
         PersistAndApply(_recordWriter.ToArray());
     }
@@ -195,13 +201,13 @@ internal sealed class ZabHistory
                 AcceptedEpoch = reader.ReadVarInt64();
                 break;
             case RecordKind.Append:
-                AddTransaction(ReadTransaction(ref reader));
+                AddTransactionAndChecksum(ReadTransaction(ref reader));
                 break;
             case RecordKind.Commit:
-                MarkCommitted(count: (int)reader.ReadVarInt64());
+                ApplyCommitRecord(count: (int)reader.ReadVarInt64());
                 break;
             case RecordKind.BeginReplay:
-                _replayPrefixLength = (int)reader.ReadVarInt64();
+                _prefixLengthKeptByReplay = (int)reader.ReadVarInt64();
                 _replayedTransactions = [];
                 break;
             case RecordKind.AppendToReplay:
@@ -215,7 +221,7 @@ internal sealed class ZabHistory
         }
     }
 
-    private void MarkCommitted(int count)
+    private void ApplyCommitRecord(int count)
     {
         for (var index = CommittedCount; index < count && ClusterId == 0; index++)
         {
@@ -227,22 +233,22 @@ internal sealed class ZabHistory
 
     private void ApplyAdoptReplay(long epoch)
     {
-        if (_replayPrefixLength < CommittedCount)
+        if (_prefixLengthKeptByReplay < CommittedCount)
         {
-            CommittedCount = _replayPrefixLength;
-            HistoryResetCount++;
+            CommittedCount = _prefixLengthKeptByReplay;
+            ImportedHistoryDiscardCount++;
         }
 
-        var discardedCount = _transactions.Count - _replayPrefixLength;
-        _transactions.RemoveRange(_replayPrefixLength, discardedCount);
-        _prefixChecksums.RemoveRange(_replayPrefixLength + 1, discardedCount);
-        _replayedTransactions.ForEach(AddTransaction);
+        var discardedCount = _transactions.Count - _prefixLengthKeptByReplay;
+        _transactions.RemoveRange(_prefixLengthKeptByReplay, discardedCount);
+        _prefixChecksums.RemoveRange(_prefixLengthKeptByReplay + 1, discardedCount);
+        _replayedTransactions.ForEach(AddTransactionAndChecksum);
         _replayedTransactions = [];
         AcceptedEpoch = epoch;
         CurrentEpoch = epoch;
     }
 
-    private void AddTransaction(Transaction transaction)
+    private void AddTransactionAndChecksum(Transaction transaction)
     {
         _recordWriter.Clear();
         WriteTransactionContent(transaction);

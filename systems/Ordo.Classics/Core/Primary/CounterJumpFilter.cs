@@ -18,11 +18,14 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
     public const long MaxCounterValue = 4_000_000_000_000_000_000;
 
     /// <summary>A working cluster needs hours to advance this far, so the limit does not slow it down.</summary>
-    public const long MaxJump = 1_000_000_000;
+    public const long MaxCounterJumpPerTick = 1_000_000_000;
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(10);
 
-    private readonly RateLimitedCeiling _counterJumpLimiter = new(MaxJump, NodeSettings.TickInterval);
+    private readonly RateLimitedCeiling _counterJumpLimiter = new(
+        MaxCounterJumpPerTick,
+        IdServerNodeSettings.TickInterval
+    );
     private readonly long _highestStoredCounter = Math.Max(storedState?.View ?? 0, storedState?.LastIssuedId ?? 0);
     private Instant _nextWarningAt = Instant.DistantPast;
 
@@ -34,15 +37,15 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
         message switch
         {
             InsertIntoQueueMessage m => m.View,
-            UpdateIdMessage m => Max(m.View, m.Id),
-            UpdateAck m => Max(m.View, m.Id, m.LastId),
+            UpdateIdMessage m => Max(m.View, m.LastAssignedId),
+            UpdateAck m => Max(m.View, m.AcknowledgedId, m.LastStoredId),
             Prepare m => m.View,
-            Promise m => Max(m.View, m.LastId),
-            StatusResponse m => Max(m.View, m.LastId),
+            Promise m => Max(m.View, m.LastStoredId),
+            StatusResponse m => Max(m.View, m.LastStoredId),
             LegacyUpdateIdMessage m => m.Id,
             JoinEpochMessage m => Max(m.Epoch.Number, m.Epoch.BaseId),
             MulticastRequest m => Max(m.Epoch.Number, m.Epoch.BaseId, m.LogicalTime),
-            MulticastRequestAck m => Max(m.Epoch.Number, m.Epoch.BaseId, m.LogicalTime, m.Clock),
+            MulticastRequestAck m => Max(m.Epoch.Number, m.Epoch.BaseId, m.RequestLogicalTime, m.SenderLogicalTime),
             IdIssuedResponse m => m.Id,
             GetIdRequest
             or UnavailableResponse
@@ -57,7 +60,7 @@ internal sealed class CounterJumpFilter(INode<Message> node, int self, Persisted
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
     {
         var number = GetHighestCounter(message);
-        if (_counterJumpLimiter.TryAllow(number, _highestStoredCounter, now))
+        if (_counterJumpLimiter.TryRaiseToAllow(number, _highestStoredCounter, now))
         {
             node.Receive(from, message, now, effects);
         }

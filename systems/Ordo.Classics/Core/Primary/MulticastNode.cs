@@ -21,7 +21,7 @@ namespace Ordo.Classics.Core.Primary;
 /// reservations. An ID is delivered only after all servers have reserved it, so no later epoch can repeat it.
 /// </para>
 /// </remarks>
-internal sealed class MulticastNode(NodeSettings settings, PersistedServerState? storedState) : INode<Message>
+internal sealed class MulticastNode(IdServerNodeSettings settings, PersistedServerState? storedState) : INode<Message>
 {
     /// <summary>How many of its own requests a server multicasts before the first of them is delivered.</summary>
     private const int MaxInFlightRequests = 64;
@@ -31,12 +31,12 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
     private readonly PendingRequestTable _pendingRequests = new(settings);
 
     /// <summary>The other servers that have joined the epoch, each with the next sequence number it must use.</summary>
-    private readonly Dictionary<int, long> _nextSequenceByPeer = [];
+    private readonly Dictionary<int, long> _expectedSequenceNumberByPeer = [];
 
     private TotallyOrderedMulticast<long> _multicast = CreateMulticast(settings);
-    private Epoch _epoch;
-    private long _nextSequence;
-    private int _inFlightCount;
+    private MulticastEpoch _epoch;
+    private long _nextOutgoingSequenceNumber;
+    private int _ownUndeliveredRequestCount;
     private Instant _lastProgressAt;
 
     /// <summary>The ID of the last delivered request.</summary>
@@ -45,30 +45,31 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
     /// <summary>How many servers were missing when this server last reported them in this epoch.</summary>
     private int _reportedMissingPeerCount;
 
-    private bool _isReady;
+    private bool _hasPrintedReadyMessage;
     private bool _hasReportedLegacyServer;
 
     public Instant NextTickAt { get; private set; }
 
-    private int Self => settings.ServerNumber;
+    private int OwnServerNumber => settings.ServerNumber;
 
     /// <summary>The highest ID that any server can have delivered, given what this one has acknowledged.</summary>
     private long HighestReservedId => _lastDeliveredId + _multicast.HoldBackQueue.Count;
 
-    private IEnumerable<int> MissingPeers => settings.Peers.Where(peer => !_nextSequenceByPeer.ContainsKey(peer));
+    private IEnumerable<int> PeersNotYetInEpoch =>
+        settings.PeerNumbers.Where(peer => !_expectedSequenceNumberByPeer.ContainsKey(peer));
 
     public void Start(Instant now, Effects<Message> effects)
     {
-        NextTickAt = now + NodeSettings.TickInterval;
+        NextTickAt = now + IdServerNodeSettings.TickInterval;
         StartEpochAfter(storedState?.View ?? 0, effects);
-        DeliverAndMulticast(now, effects);
+        DeliverAndMulticastRequests(now, effects);
     }
 
     public void Receive(Address from, Message message, Instant now, Effects<Message> effects)
     {
         if (from.IsClient)
         {
-            _pendingRequests.Add(from, now, effects);
+            _pendingRequests.AddOrReject(from, now, effects);
         }
         else if (message is EpochMessage epochMessage)
         {
@@ -80,13 +81,13 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
             effects.Print($"Server {from.Number} does not support multicast. Replace it, or use --protocol primary");
         }
 
-        DeliverAndMulticast(now, effects);
+        DeliverAndMulticastRequests(now, effects);
     }
 
     public void OnDisconnected(Address peer, Instant now, Effects<Message> effects)
     {
         // If only Join messages were sent, nothing is lost, because those are repeated.
-        if (_nextSequence > 0)
+        if (_nextOutgoingSequenceNumber > 0)
         {
             StartEpochAfter(_epoch.Number, effects);
         }
@@ -94,7 +95,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
 
     public void Tick(Instant now, Effects<Message> effects)
     {
-        NextTickAt = now + NodeSettings.TickInterval;
+        NextTickAt = now + IdServerNodeSettings.TickInterval;
         _pendingRequests.FailExpired(
             now,
             "The multicast protocol needs all servers. Check that they are running.",
@@ -116,7 +117,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
         }
     }
 
-    private static TotallyOrderedMulticast<long> CreateMulticast(NodeSettings settings) =>
+    private static TotallyOrderedMulticast<long> CreateMulticast(IdServerNodeSettings settings) =>
         new(Enumerable.Range(1, settings.ServerCount), settings.ServerNumber);
 
     private void OnEpochMessage(int sender, EpochMessage message, Effects<Message> effects)
@@ -124,7 +125,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
         if (_epoch.IsAfter(message.Epoch))
         {
             // A server that had joined this epoch and is now in an older one has lost its disk.
-            if (_nextSequenceByPeer.ContainsKey(sender))
+            if (_expectedSequenceNumberByPeer.ContainsKey(sender))
             {
                 StartEpochAfter(_epoch.Number, effects);
             }
@@ -143,7 +144,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
             JoinEpoch(message.Epoch, effects);
         }
 
-        _nextSequenceByPeer.TryAdd(sender, 0);
+        _expectedSequenceNumberByPeer.TryAdd(sender, 0);
         if (message is JoinEpochMessage { IsResponse: false })
         {
             effects.Send(Address.ForNode(sender), new JoinEpochMessage(_epoch, IsResponse: true));
@@ -157,7 +158,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
     private void OnFifoMessage(int sender, FifoMessage message, Effects<Message> effects)
     {
         if (
-            message.SequenceNumber != _nextSequenceByPeer[sender]
+            message.SequenceNumber != _expectedSequenceNumberByPeer[sender]
             || _multicast.HoldBackQueue.Count >= MaxHoldBackQueueLength
         )
         {
@@ -165,7 +166,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
             return;
         }
 
-        _nextSequenceByPeer[sender]++;
+        _expectedSequenceNumberByPeer[sender]++;
         switch (message)
         {
             case MulticastRequest request:
@@ -175,18 +176,18 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
                     .LamportClock;
                 PersistState(effects);
                 SendToPeers(
-                    new MulticastRequestAck(_epoch, _nextSequence++, clock, request.LogicalTime, sender),
+                    new MulticastRequestAck(_epoch, _nextOutgoingSequenceNumber++, clock, request.LogicalTime, sender),
                     effects
                 );
                 break;
             case MulticastRequestAck ack:
-                var acknowledged = new LamportTimestamp(ack.LogicalTime, ack.RequestingServer);
-                _multicast.ReceiveAck(new MulticastAck(sender, ack.Clock, acknowledged));
+                var acknowledged = new LamportTimestamp(ack.RequestLogicalTime, ack.RequestingServerNumber);
+                _multicast.ReceiveAck(new MulticastAck(sender, ack.SenderLogicalTime, acknowledged));
                 break;
         }
     }
 
-    private void DeliverAndMulticast(Instant now, Effects<Message> effects)
+    private void DeliverAndMulticastRequests(Instant now, Effects<Message> effects)
     {
         do
         {
@@ -197,30 +198,31 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
     private bool TryMulticastRequest(Instant now, Effects<Message> effects)
     {
         // Requests wait until all servers have joined. Each attempt in an epoch that fails would skip an ID.
-        if (_nextSequenceByPeer.Count < settings.Peers.Count)
+        if (_expectedSequenceNumberByPeer.Count < settings.PeerNumbers.Count)
         {
             return false;
         }
 
-        if (!_isReady)
+        if (!_hasPrintedReadyMessage)
         {
-            _isReady = true;
-            effects.Print($"Server {Self} is READY");
+            _hasPrintedReadyMessage = true;
+            effects.Print($"Server {OwnServerNumber} is READY");
         }
 
         if (
-            _inFlightCount == MaxInFlightRequests
-            || _pendingRequests.All.FirstOrDefault(candidate => candidate.SentAt is null) is not { } request
+            _ownUndeliveredRequestCount == MaxInFlightRequests
+            || _pendingRequests.All.FirstOrDefault(candidate => candidate.ForwardedOrMulticastAt is null)
+                is not { } request
         )
         {
             return false;
         }
 
-        _inFlightCount++;
-        request.SentAt = now;
-        var time = _multicast.Multicast(request.Id).Timestamp.Time;
+        _ownUndeliveredRequestCount++;
+        request.ForwardedOrMulticastAt = now;
+        var time = _multicast.StampAndEnqueueOwnMessage(request.Id).Timestamp.Time;
         PersistState(effects);
-        SendToPeers(new MulticastRequest(_epoch, _nextSequence++, time, request.Id), effects);
+        SendToPeers(new MulticastRequest(_epoch, _nextOutgoingSequenceNumber++, time, request.Id), effects);
         return true;
     }
 
@@ -229,31 +231,31 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
         while (_multicast.TryDeliver(out var message))
         {
             _lastProgressAt = now;
-            effects.Print($"Server {Self} delivered request {message.Timestamp} of epoch {_epoch.Number}");
-            effects.Print($"Updated id from {_lastDeliveredId} to {_lastDeliveredId + 1} on server {Self}");
+            effects.Print($"Server {OwnServerNumber} delivered request {message.Timestamp} of epoch {_epoch.Number}");
+            effects.Print($"Updated id from {_lastDeliveredId} to {_lastDeliveredId + 1} on server {OwnServerNumber}");
             _lastDeliveredId++;
-            if (message.Timestamp.Sender == Self)
+            if (message.Timestamp.Sender == OwnServerNumber)
             {
-                _inFlightCount--;
-                _pendingRequests.Respond(message.Payload, new IdIssuedResponse(_lastDeliveredId), effects);
+                _ownUndeliveredRequestCount--;
+                _pendingRequests.RemoveAndRespond(message.Payload, new IdIssuedResponse(_lastDeliveredId), effects);
             }
         }
     }
 
     private void StartEpochAfter(long number, Effects<Message> effects) =>
-        JoinEpoch(new Epoch(number + 1, HighestReservedId), effects);
+        JoinEpoch(new MulticastEpoch(number + 1, HighestReservedId), effects);
 
-    private void JoinEpoch(Epoch epoch, Effects<Message> effects)
+    private void JoinEpoch(MulticastEpoch epoch, Effects<Message> effects)
     {
         _epoch = epoch;
         _multicast = CreateMulticast(settings);
-        _nextSequenceByPeer.Clear();
-        _nextSequence = 0;
-        _inFlightCount = 0;
+        _expectedSequenceNumberByPeer.Clear();
+        _nextOutgoingSequenceNumber = 0;
+        _ownUndeliveredRequestCount = 0;
         _reportedMissingPeerCount = 0;
         foreach (var request in _pendingRequests.All)
         {
-            request.SentAt = null;
+            request.ForwardedOrMulticastAt = null;
         }
 
         SkipIdsOfEarlierEpochs(effects);
@@ -269,7 +271,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
 
     private void SendJoinToMissingPeers(Effects<Message> effects)
     {
-        foreach (var peer in MissingPeers)
+        foreach (var peer in PeersNotYetInEpoch)
         {
             effects.Send(Address.ForNode(peer), new JoinEpochMessage(_epoch, IsResponse: false));
         }
@@ -278,7 +280,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
     /// <summary>Names the servers that hold up this server's clients, once for each set of them in an epoch.</summary>
     private void ReportMissingPeers(Effects<Message> effects)
     {
-        var missing = MissingPeers.ToList();
+        var missing = PeersNotYetInEpoch.ToList();
         if (missing.Count == 0 || missing.Count == _reportedMissingPeerCount || !_pendingRequests.All.Any())
         {
             return;
@@ -288,7 +290,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
         var servers = missing is [var missingServer]
             ? $"server {missingServer}"
             : $"servers {string.Join(", ", missing)}";
-        effects.Print($"Server {Self} is waiting for {servers}, because multicast needs all servers");
+        effects.Print($"Server {OwnServerNumber} is waiting for {servers}, because multicast needs all servers");
     }
 
     /// <summary>Passes over the IDs of earlier epochs. Another server may or may not have delivered them.</summary>
@@ -301,7 +303,9 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
 
         var first = _lastDeliveredId + 1;
         var ids = first == _epoch.BaseId ? $"ID {first}" : $"IDs {first} to {_epoch.BaseId}";
-        effects.Print($"Server {Self} skipped {ids}, which an interrupted epoch may have issued on another server");
+        effects.Print(
+            $"Server {OwnServerNumber} skipped {ids}, which an interrupted epoch may have issued on another server"
+        );
         _lastDeliveredId = _epoch.BaseId;
     }
 
@@ -317,7 +321,7 @@ internal sealed class MulticastNode(NodeSettings settings, PersistedServerState?
 
     private void SendToPeers(Message message, Effects<Message> effects)
     {
-        foreach (var peer in settings.Peers)
+        foreach (var peer in settings.PeerNumbers)
         {
             effects.Send(Address.ForNode(peer), message);
         }

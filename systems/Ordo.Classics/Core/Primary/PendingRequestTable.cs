@@ -7,7 +7,7 @@ namespace Ordo.Classics.Core.Primary;
 /// Each request has its own request ID, and it is answered only with the ID that was assigned to it. Request IDs start
 /// at the server's random incarnation, so that a late message for an earlier process matches no request of this one.
 /// </remarks>
-internal sealed class PendingRequestTable(NodeSettings settings)
+internal sealed class PendingRequestTable(IdServerNodeSettings settings)
 {
     public const int MaxRequests = 10_000;
 
@@ -20,7 +20,7 @@ internal sealed class PendingRequestTable(NodeSettings settings)
     public IEnumerable<PendingRequest> All => _requests.Values;
 
     /// <summary>Adds a request. If too many are waiting, it rejects the request and returns null.</summary>
-    public PendingRequest? Add(Address client, Instant now, Effects<Message> effects)
+    public PendingRequest? AddOrReject(Address client, Instant now, Effects<Message> effects)
     {
         effects.Print($"Server {settings.ServerNumber} received get_id() request");
         if (_requests.Count == MaxRequests)
@@ -38,7 +38,7 @@ internal sealed class PendingRequestTable(NodeSettings settings)
     }
 
     /// <summary>Responds to a request, unless it has been answered or has expired.</summary>
-    public void Respond(long requestId, Message response, Effects<Message> effects)
+    public void RemoveAndRespond(long requestId, Message response, Effects<Message> effects)
     {
         if (_requests.Remove(requestId, out var request))
         {
@@ -54,13 +54,13 @@ internal sealed class PendingRequestTable(NodeSettings settings)
         {
             var reason =
                 $"Server {settings.ServerNumber} got no ID within {_requestTimeout.TotalSeconds} seconds. {hint}";
-            Respond(request.Id, new UnavailableResponse(reason), effects);
+            RemoveAndRespond(request.Id, new UnavailableResponse(reason), effects);
         }
     }
 
     internal sealed record PendingRequest(long Id, Address Client, Instant ExpiresAt)
     {
         /// <summary>When the request was last passed on to be ordered, or null if that is still to do.</summary>
-        public Instant? SentAt { get; set; }
+        public Instant? ForwardedOrMulticastAt { get; set; }
     }
 }

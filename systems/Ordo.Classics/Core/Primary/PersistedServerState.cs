@@ -23,7 +23,7 @@ internal sealed record PersistedServerState(OrderingProtocol Protocol, int Serve
 
     /// <summary>Returns the latest state, or null if there are no records.</summary>
     /// <exception cref="FormatException">The records have another format.</exception>
-    public static PersistedServerState? Decode(IReadOnlyList<byte[]> records)
+    public static PersistedServerState? DecodeLatest(IReadOnlyList<byte[]> records)
     {
         if (records.Count == 0)
         {
@@ -32,10 +32,10 @@ internal sealed record PersistedServerState(OrderingProtocol Protocol, int Serve
 
         var reader = new ByteReader(records[^1]);
         var format = reader.ReadString();
-        var protocol = (OrderingProtocol)reader.ReadBoundedInt32((int)OrderingProtocol.Multicast);
+        var protocol = (OrderingProtocol)reader.ReadBoundedVarInt32((int)OrderingProtocol.Multicast);
         var state = new PersistedServerState(
             protocol,
-            reader.ReadBoundedInt32(int.MaxValue),
+            reader.ReadBoundedVarInt32(int.MaxValue),
             reader.ReadVarInt64(),
             reader.ReadVarInt64()
         );

@@ -10,9 +10,9 @@ namespace Ordo.Classics.Core.Primary;
 internal sealed partial class PrimaryBackupNode
 {
     /// <summary>The primary of a new cluster, and the only one that legacy servers know.</summary>
-    public const int InitialPrimary = 1;
+    public const int InitialPrimaryNumber = 1;
 
-    private readonly HashSet<int> _legacyServers = [];
+    private readonly HashSet<int> _legacyServerNumbers = [];
 
     /// <summary>The published request has no ID, so the primary numbers these requests itself.</summary>
     private long _legacyRequestCount;
@@ -29,15 +29,15 @@ internal sealed partial class PrimaryBackupNode
                 OnLegacyServerDetected(sender, now, effects);
                 return true;
             case LegacyInsertIntoQueueMessage:
-                EnqueueRequest(sender, ++_legacyRequestCount, now, effects);
+                EnqueueRequestAndRunBroadcasts(sender, ++_legacyRequestCount, now, effects);
                 return true;
             case LegacyUpdateIdMessage update when _role == Role.BackupOfLegacyPrimary:
                 OnLegacyUpdateId(update, now, effects);
                 return true;
-            case UpdateAck when _legacyServers.Contains(sender):
+            case UpdateAck when _legacyServerNumbers.Contains(sender):
                 // The host reports each successful update_id as an acknowledgment.
-                return Self != InitialPrimary;
-            case StatusRequest when _legacyServers.Remove(sender) && sender == InitialPrimary:
+                return OwnServerNumber != InitialPrimaryNumber;
+            case StatusRequest when _legacyServerNumbers.Remove(sender) && sender == InitialPrimaryNumber:
                 // An Ordo server, which always starts with a probe, has replaced the legacy primary.
                 StartPrimarySearch(now, effects);
                 return false;
@@ -48,8 +48,8 @@ internal sealed partial class PrimaryBackupNode
 
     private void OnLegacyServerDetected(int server, Instant now, Effects<Message> effects)
     {
-        _legacyServers.Add(server);
-        if (server == InitialPrimary)
+        _legacyServerNumbers.Add(server);
+        if (server == InitialPrimaryNumber)
         {
             FollowLegacyPrimary(now, effects);
             return;
@@ -61,11 +61,11 @@ internal sealed partial class PrimaryBackupNode
             HasStoredState: true,
             HasPrimary: false,
             View: 0,
-            LastId: 0
+            LastStoredId: 0
         );
-        if (_role == Role.Candidate && Self == InitialPrimary)
+        if (_role == Role.Candidate && OwnServerNumber == InitialPrimaryNumber)
         {
-            OnPromise(server, new Promise(_view, LastId: 0), now, effects);
+            OnPromise(server, new Promise(_viewNumber, LastStoredId: 0), now, effects);
         }
         else
         {
@@ -75,14 +75,15 @@ internal sealed partial class PrimaryBackupNode
     }
 
     /// <summary>Server 1 may have committed IDs with legacy servers alone, which cannot report their values.</summary>
-    private bool CanRestoreStateFrom(int server) => Self != InitialPrimary || !_legacyServers.Contains(server);
+    private bool CanRestoreStateFrom(int server) =>
+        OwnServerNumber != InitialPrimaryNumber || !_legacyServerNumbers.Contains(server);
 
     private void FollowLegacyPrimary(Instant now, Effects<Message> effects)
     {
         if (_role != Role.BackupOfLegacyPrimary)
         {
             EnterRole(Role.BackupOfLegacyPrimary, now);
-            PrintReadyMessage(effects);
+            PrintReadyMessageOnce(effects);
             ForwardRequests(_ => true, now, effects);
         }
     }
@@ -90,7 +91,7 @@ internal sealed partial class PrimaryBackupNode
     /// <summary>The update does not say which request it is for, so the oldest one gets the ID.</summary>
     private void OnLegacyUpdateId(LegacyUpdateIdMessage update, Instant now, Effects<Message> effects)
     {
-        var request = update.RequestingServer == Self ? _pendingRequests.All.FirstOrDefault() : null;
+        var request = update.RequestingServerNumber == OwnServerNumber ? _pendingRequests.All.FirstOrDefault() : null;
 
         // A legacy primary counts in steps of one and never skips ahead to a backup's value. After one stray update
         // with a high ID, all real IDs would look like repeats. A jump therefore counts only once the next update
@@ -112,13 +113,13 @@ internal sealed partial class PrimaryBackupNode
             update.Id > _lastIssuedId
                 ? new IdIssuedResponse(update.Id)
                 : new UnavailableResponse(
-                    $"The primary issued ID {update.Id}, but server {Self} has already seen ID {_lastIssuedId}. "
+                    $"The primary issued ID {update.Id}, but server {OwnServerNumber} has already seen ID {_lastIssuedId}. "
                         + "To accept repeated IDs, delete the data directory of this server."
                 );
         RaiseLastIssuedId(update.Id, effects);
         if (request is not null)
         {
-            _pendingRequests.Respond(request.Id, response, effects);
+            _pendingRequests.RemoveAndRespond(request.Id, response, effects);
         }
     }
 }

@@ -24,7 +24,7 @@ namespace Ordo.Classics.Core.Primary;
 /// number that only grows. The price is that an ID is skipped if its broadcast is interrupted.
 /// </para>
 /// </remarks>
-internal sealed partial class PrimaryBackupNode(NodeSettings settings, PersistedServerState? storedState)
+internal sealed partial class PrimaryBackupNode(IdServerNodeSettings settings, PersistedServerState? storedState)
     : INode<Message>
 {
     private readonly PendingRequestTable _pendingRequests = new(settings);
@@ -36,26 +36,26 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     private readonly Dictionary<int, StatusResponse> _peerStatuses = [];
 
     /// <summary>The servers that have promised the view of this candidate.</summary>
-    private readonly HashSet<int> _promisedServers = [];
+    private readonly HashSet<int> _serversThatPromisedView = [];
 
     /// <summary>The backups that have responded to this primary since they were last down.</summary>
     private readonly HashSet<int> _connectedBackups = [];
 
-    private readonly RequestQueue _requestQueue = new();
+    private readonly RoundRobinRequestQueue _requestQueue = new();
     private PendingBroadcast? _pendingBroadcast;
 
-    private long _view = storedState?.View ?? 0;
+    private long _viewNumber = storedState?.View ?? 0;
     private long _lastIssuedId = storedState?.LastIssuedId ?? 0;
     private bool _hasStoredState = storedState is not null;
 
     private Role _role;
 
     /// <summary>When this server entered its role. For a backup, it is when the primary was last seen.</summary>
-    private Instant _timeoutStartedAt;
+    private Instant _roleTimeoutStartedAt;
 
-    private bool _isReady;
-    private bool _hasPrintedWaitingMessage;
-    private bool _hasReportedAllConnected;
+    private bool _hasPrintedReadyMessage;
+    private bool _hasPrintedRecoveryWaitMessage;
+    private bool _hasReportedAllBackupsConnected;
 
     private enum Role
     {
@@ -74,14 +74,14 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
     public Instant NextTickAt { get; private set; }
 
-    private int Self => settings.ServerNumber;
+    private int OwnServerNumber => settings.ServerNumber;
 
     /// <summary>Views 1, 2, 3, ... belong to servers 1, 2, 3, ... in rotation.</summary>
-    private int GetViewOwner(long view) => (int)((view - 1) % settings.ServerCount) + 1;
+    private int GetPrimaryNumberForView(long view) => (int)((view - 1) % settings.ServerCount) + 1;
 
     public void Start(Instant now, Effects<Message> effects)
     {
-        NextTickAt = now + NodeSettings.TickInterval;
+        NextTickAt = now + IdServerNodeSettings.TickInterval;
         StartPrimarySearch(now, effects);
     }
 
@@ -89,7 +89,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     {
         if (from.IsClient)
         {
-            if (_pendingRequests.Add(from, now, effects) is { } request)
+            if (_pendingRequests.AddOrReject(from, now, effects) is { } request)
             {
                 ForwardRequest(request, now, effects);
             }
@@ -108,7 +108,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
             case StatusRequest probe:
                 OnStatusRequest(sender, probe, effects);
                 break;
-            case StatusResponse status when status.Incarnation == settings.Incarnation:
+            case StatusResponse status when status.RequesterIncarnation == settings.Incarnation:
                 OnStatusResponse(sender, status, now, effects);
                 break;
             case var _ when !_hasStoredState:
@@ -118,16 +118,16 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
                 // Only a status may show that the first view has started. If this server joined a forged view, the
                 // servers of a new cluster that are still empty would wait forever for copies of their data.
                 break;
-            case InsertIntoQueueMessage insert when insert.View == _view:
-                EnqueueRequest(sender, insert.RequestId, now, effects);
+            case InsertIntoQueueMessage insert when insert.View == _viewNumber:
+                EnqueueRequestAndRunBroadcasts(sender, insert.RequestId, now, effects);
                 break;
-            case UpdateIdMessage update when sender == GetViewOwner(update.View):
+            case UpdateIdMessage update when sender == GetPrimaryNumberForView(update.View):
                 OnUpdateId(sender, update, now, effects);
                 break;
             case UpdateAck ack:
                 OnUpdateAck(sender, ack, now, effects);
                 break;
-            case Prepare prepare when sender == GetViewOwner(prepare.View):
+            case Prepare prepare when sender == GetPrimaryNumberForView(prepare.View):
                 OnPrepare(sender, prepare, now, effects);
                 break;
             case Promise promise:
@@ -140,7 +140,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     {
         var server = (int)peer.Number;
         MarkServerDown(server, effects);
-        if (_role == Role.Backup && server == GetViewOwner(_view))
+        if (_role == Role.Backup && server == GetPrimaryNumberForView(_viewNumber))
         {
             StartPrimarySearch(now, effects);
         }
@@ -152,9 +152,9 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
     public void Tick(Instant now, Effects<Message> effects)
     {
-        NextTickAt = now + NodeSettings.TickInterval;
+        NextTickAt = now + IdServerNodeSettings.TickInterval;
         _pendingRequests.FailExpired(now, "Check that the primary and a quorum of the servers are running.", effects);
-        var hasTimedOut = now - _timeoutStartedAt >= settings.FailureTimeout;
+        var hasTimedOut = now - _roleTimeoutStartedAt >= settings.FailureTimeout;
         switch (_role)
         {
             case Role.Recovering or Role.SearchingForPrimary:
@@ -165,19 +165,23 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
                 StartPrimarySearch(now, effects);
                 break;
             case Role.Candidate:
-                SendToPeers(new Prepare(_view), effects);
+                SendToPeers(new Prepare(_viewNumber), effects);
                 break;
             case Role.Primary:
                 SkipUnresponsiveBackups(now, effects);
                 SendHeartbeats(effects);
                 break;
             case Role.Backup when hasTimedOut:
-                MarkServerDown(GetViewOwner(_view), effects);
+                MarkServerDown(GetPrimaryNumberForView(_viewNumber), effects);
                 StartPrimarySearch(now, effects);
                 break;
             case Role.Backup:
                 // Either the request or its update was lost. A second ID for the same request is harmless.
-                ForwardRequests(request => now - request.SentAt >= settings.FailureTimeout, now, effects);
+                ForwardRequests(
+                    request => now - request.ForwardedOrMulticastAt >= settings.FailureTimeout,
+                    now,
+                    effects
+                );
                 break;
         }
     }
@@ -189,15 +193,18 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
         switch (_role)
         {
             case Role.Primary:
-                EnqueueRequest(Self, request.Id, now, effects);
+                EnqueueRequestAndRunBroadcasts(OwnServerNumber, request.Id, now, effects);
                 break;
             case Role.Backup:
-                request.SentAt = now;
-                effects.Send(Address.ForNode(GetViewOwner(_view)), new InsertIntoQueueMessage(_view, request.Id));
+                request.ForwardedOrMulticastAt = now;
+                effects.Send(
+                    Address.ForNode(GetPrimaryNumberForView(_viewNumber)),
+                    new InsertIntoQueueMessage(_viewNumber, request.Id)
+                );
                 break;
             case Role.BackupOfLegacyPrimary:
-                request.SentAt = now;
-                effects.Send(Address.ForNode(InitialPrimary), new LegacyInsertIntoQueueMessage());
+                request.ForwardedOrMulticastAt = now;
+                effects.Send(Address.ForNode(InitialPrimaryNumber), new LegacyInsertIntoQueueMessage());
                 break;
         }
     }
@@ -216,13 +223,13 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
     // The broadcast, step 2: the primary queues the requests and runs one broadcast at a time.
 
-    private void EnqueueRequest(int requester, long requestId, Instant now, Effects<Message> effects)
+    private void EnqueueRequestAndRunBroadcasts(int requester, long requestId, Instant now, Effects<Message> effects)
     {
         // A candidate queues too, because its backups forward their requests as soon as they have promised.
         var acceptsRequests = _role is Role.Primary or Role.Candidate;
         var isInBroadcast =
             _pendingBroadcast?.Update is { } update
-            && update.RequestingServer == requester
+            && update.RequestingServerNumber == requester
             && update.RequestIds.Contains(requestId);
         if (acceptsRequests && !isInBroadcast && _requestQueue.TryEnqueue(requester, requestId))
         {
@@ -235,7 +242,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     {
         while (_role == Role.Primary)
         {
-            if (_pendingBroadcast is not null && !TryCommit(_pendingBroadcast, effects))
+            if (_pendingBroadcast is not null && !TryCommitBroadcast(_pendingBroadcast, effects))
             {
                 return;
             }
@@ -254,15 +261,17 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     private void StartBroadcast(int requester, IReadOnlyList<long> requestIds, Instant now, Effects<Message> effects)
     {
         var update = new UpdateIdMessage(
-            _view,
+            _viewNumber,
             _lastIssuedId + requestIds.Count,
             requester,
             requestIds,
             IsCommitted: false
         );
         ApplyUpdate(update, effects);
-        _pendingBroadcast = new PendingBroadcast(update, now) { StoredByServers = { Self } };
-        foreach (var backup in settings.Peers.Where(backup => backup != requester && !_downServers.Contains(backup)))
+        _pendingBroadcast = new PendingBroadcast(update, now) { ServersThatStoredUpdate = { OwnServerNumber } };
+        foreach (
+            var backup in settings.PeerNumbers.Where(backup => backup != requester && !_downServers.Contains(backup))
+        )
         {
             _pendingBroadcast.AwaitedBackups.Add(backup);
             effects.Send(Address.ForNode(backup), update);
@@ -273,29 +282,29 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
     private void OnUpdateId(int primary, UpdateIdMessage update, Instant now, Effects<Message> effects)
     {
-        if (update.View < _view)
+        if (update.View < _viewNumber)
         {
-            effects.Send(Address.ForNode(primary), new UpdateAck(_view, Id: 0, _lastIssuedId));
+            effects.Send(Address.ForNode(primary), new UpdateAck(_viewNumber, AcknowledgedId: 0, _lastIssuedId));
             return;
         }
 
         FollowPrimary(update.View, now, effects);
         ApplyUpdate(update, effects);
-        PrintReadyMessage(effects);
+        PrintReadyMessageOnce(effects);
         if (update.IsCommitted)
         {
             RespondToClients(update, effects);
         }
         else
         {
-            effects.Send(Address.ForNode(primary), new UpdateAck(_view, update.Id, _lastIssuedId));
+            effects.Send(Address.ForNode(primary), new UpdateAck(_viewNumber, update.LastAssignedId, _lastIssuedId));
         }
     }
 
     private void ApplyUpdate(UpdateIdMessage update, Effects<Message> effects)
     {
         // A server that has missed updates first jumps to the value before this one.
-        for (var id = update.FirstIssuedId - 1; id <= update.Id; id++)
+        for (var id = update.FirstIssuedId - 1; id <= update.LastAssignedId; id++)
         {
             RaiseLastIssuedId(id, effects);
         }
@@ -305,7 +314,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     {
         foreach (var (index, requestId) in update.RequestIds.Index())
         {
-            _pendingRequests.Respond(requestId, new IdIssuedResponse(update.FirstIssuedId + index), effects);
+            _pendingRequests.RemoveAndRespond(requestId, new IdIssuedResponse(update.FirstIssuedId + index), effects);
         }
     }
 
@@ -313,14 +322,14 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
     private void OnUpdateAck(int backup, UpdateAck ack, Instant now, Effects<Message> effects)
     {
-        if (ack.View > _view)
+        if (ack.View > _viewNumber)
         {
             JoinView(ack.View, effects);
             StartPrimarySearch(now, effects);
             return;
         }
 
-        if (_role != Role.Primary || ack.View < _view)
+        if (_role != Role.Primary || ack.View < _viewNumber)
         {
             return;
         }
@@ -329,16 +338,16 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
         // A backup can be ahead because of an interrupted broadcast in an earlier view. Values never decrease, so the
         // primary skips ahead. That value is not an acknowledgment, because it may be older than the current request.
-        RaiseLastIssuedId(ack.LastId, effects);
-        if (_pendingBroadcast is not null && ack.Id == _pendingBroadcast.Update.Id)
+        RaiseLastIssuedId(ack.LastStoredId, effects);
+        if (_pendingBroadcast is not null && ack.AcknowledgedId == _pendingBroadcast.Update.LastAssignedId)
         {
-            _pendingBroadcast.StoredByServers.Add(backup);
+            _pendingBroadcast.ServersThatStoredUpdate.Add(backup);
             _pendingBroadcast.AwaitedBackups.Remove(backup);
             RunBroadcasts(now, effects);
         }
     }
 
-    private bool TryCommit(PendingBroadcast broadcast, Effects<Message> effects)
+    private bool TryCommitBroadcast(PendingBroadcast broadcast, Effects<Message> effects)
     {
         if (broadcast.AwaitedBackups.Count > 0)
         {
@@ -346,32 +355,32 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
         }
 
         var update = broadcast.Update;
-        if (_legacyServers.Contains(update.RequestingServer))
+        if (_legacyServerNumbers.Contains(update.RequestingServerNumber))
         {
-            broadcast.StoredByServers.Add(update.RequestingServer); // It answers its client as soon as it gets the update.
+            broadcast.ServersThatStoredUpdate.Add(update.RequestingServerNumber); // It answers its client as soon as it gets the update.
         }
 
-        if (broadcast.StoredByServers.Count < settings.QuorumSize)
+        if (broadcast.ServersThatStoredUpdate.Count < settings.QuorumSize)
         {
             // The requesting server is needed for the quorum. It gets the update now, but must not answer yet. If it
             // counted itself, it could rely on a copy that the primary has lost with its disk in the meantime.
-            if (update.RequestingServer != Self && !broadcast.WasSentToRequester)
+            if (update.RequestingServerNumber != OwnServerNumber && !broadcast.WasSentToRequester)
             {
                 broadcast.WasSentToRequester = true;
-                effects.Send(Address.ForNode(update.RequestingServer), update);
+                effects.Send(Address.ForNode(update.RequestingServerNumber), update);
             }
 
             return false;
         }
 
-        PrintReadyMessage(effects);
-        if (update.RequestingServer == Self)
+        PrintReadyMessageOnce(effects);
+        if (update.RequestingServerNumber == OwnServerNumber)
         {
             RespondToClients(update, effects);
         }
         else
         {
-            effects.Send(Address.ForNode(update.RequestingServer), update with { IsCommitted = true });
+            effects.Send(Address.ForNode(update.RequestingServerNumber), update with { IsCommitted = true });
         }
 
         return true;
@@ -393,13 +402,19 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     /// <summary>A heartbeat carries the value, so it also repeats a lost update and reinstates a backup.</summary>
     private void SendHeartbeats(Effects<Message> effects)
     {
-        foreach (var backup in settings.Peers)
+        foreach (var backup in settings.PeerNumbers)
         {
-            var heartbeat = new UpdateIdMessage(_view, _lastIssuedId, Self, RequestIds: [], IsCommitted: false);
+            var heartbeat = new UpdateIdMessage(
+                _viewNumber,
+                _lastIssuedId,
+                OwnServerNumber,
+                RequestIds: [],
+                IsCommitted: false
+            );
             if (_pendingBroadcast is { Update: var update })
             {
-                var mustWait = backup == update.RequestingServer && !_pendingBroadcast.WasSentToRequester;
-                heartbeat = mustWait ? heartbeat with { Id = update.FirstIssuedId - 1 } : update;
+                var mustWait = backup == update.RequestingServerNumber && !_pendingBroadcast.WasSentToRequester;
+                heartbeat = mustWait ? heartbeat with { LastAssignedId = update.FirstIssuedId - 1 } : update;
             }
 
             effects.Send(Address.ForNode(backup), heartbeat);
@@ -411,7 +426,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
     private void StartPrimarySearch(Instant now, Effects<Message> effects)
     {
-        EnterRole(_view == 0 ? Role.Recovering : Role.SearchingForPrimary, now);
+        EnterRole(_viewNumber == 0 ? Role.Recovering : Role.SearchingForPrimary, now);
         SendToPeers(new StatusRequest(settings.Incarnation), effects);
         EvaluatePeerStatuses(now, effects);
     }
@@ -421,7 +436,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
         var hasPrimary = _role is not (Role.Recovering or Role.SearchingForPrimary);
         effects.Send(
             Address.ForNode(sender),
-            new StatusResponse(probe.Incarnation, _hasStoredState, hasPrimary, _view, _lastIssuedId)
+            new StatusResponse(probe.RequesterIncarnation, _hasStoredState, hasPrimary, _viewNumber, _lastIssuedId)
         );
     }
 
@@ -456,32 +471,33 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
             1 + _peerStatuses.Values.Count(status => status is { HasStoredState: true, HasPrimary: false });
         if (_role == Role.SearchingForPrimary && countWithoutPrimary >= settings.QuorumSize && ShouldTakeOver(now))
         {
-            StartView(now, effects);
+            StartCandidacyForNewView(now, effects);
         }
     }
 
     /// <summary>The lowest-numbered live server takes over. Safety does not depend on this preference.</summary>
     private bool ShouldTakeOver(Instant now)
     {
-        if (Self == InitialPrimary || _legacyServers.Count > 0)
+        if (OwnServerNumber == InitialPrimaryNumber || _legacyServerNumbers.Count > 0)
         {
-            return Self == InitialPrimary;
+            return OwnServerNumber == InitialPrimaryNumber;
         }
 
         // While the cluster starts, a server that refuses connections is probably just slower.
-        var lowerServersAreDown = _isReady && Enumerable.Range(1, Self - 1).All(_downServers.Contains);
+        var lowerServersAreDown =
+            _hasPrintedReadyMessage && Enumerable.Range(1, OwnServerNumber - 1).All(_downServers.Contains);
 
         // A live server may be unable to reach a quorum. The others then take their turns, one after another.
-        var takeoverDelay = settings.FailureTimeout + ((Self - 2) * NodeSettings.TickInterval);
-        return lowerServersAreDown || now - _timeoutStartedAt >= takeoverDelay;
+        var takeoverDelay = settings.FailureTimeout + ((OwnServerNumber - 2) * IdServerNodeSettings.TickInterval);
+        return lowerServersAreDown || now - _roleTimeoutStartedAt >= takeoverDelay;
     }
 
     // Failover, step 2: the candidate collects promises and values from a quorum.
 
-    private void StartView(Instant now, Effects<Message> effects)
+    private void StartCandidacyForNewView(Instant now, Effects<Message> effects)
     {
-        var view = _peerStatuses.Values.Select(status => status.View).Append(_view).Max() + 1;
-        while (GetViewOwner(view) != Self)
+        var view = _peerStatuses.Values.Select(status => status.View).Append(_viewNumber).Max() + 1;
+        while (GetPrimaryNumberForView(view) != OwnServerNumber)
         {
             view++;
         }
@@ -490,48 +506,48 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
         JoinView(view, effects);
         EnterRole(Role.Candidate, now);
         SendToPeers(new Prepare(view), effects);
-        OnPromise(Self, new Promise(view, _lastIssuedId), now, effects);
+        OnPromise(OwnServerNumber, new Promise(view, _lastIssuedId), now, effects);
     }
 
     private void OnPrepare(int candidate, Prepare prepare, Instant now, Effects<Message> effects)
     {
-        if (prepare.View >= _view)
+        if (prepare.View >= _viewNumber)
         {
             FollowPrimary(prepare.View, now, effects);
-            effects.Send(Address.ForNode(candidate), new Promise(_view, _lastIssuedId));
+            effects.Send(Address.ForNode(candidate), new Promise(_viewNumber, _lastIssuedId));
         }
     }
 
     private void OnPromise(int sender, Promise promise, Instant now, Effects<Message> effects)
     {
-        if (_role != Role.Candidate || promise.View != _view)
+        if (_role != Role.Candidate || promise.View != _viewNumber)
         {
             return;
         }
 
         _downServers.Remove(sender);
-        _promisedServers.Add(sender);
-        RaiseLastIssuedId(promise.LastId, effects);
-        if (_promisedServers.Count < settings.QuorumSize)
+        _serversThatPromisedView.Add(sender);
+        RaiseLastIssuedId(promise.LastStoredId, effects);
+        if (_serversThatPromisedView.Count < settings.QuorumSize)
         {
             return;
         }
 
         _role = Role.Primary;
-        effects.Print($"Server {Self} is the primary server");
+        effects.Print($"Server {OwnServerNumber} is the primary server");
 
         // The first broadcast issues no ID. It brings all servers to the value from which this view continues.
-        StartBroadcast(Self, requestIds: [], now, effects);
+        StartBroadcast(OwnServerNumber, requestIds: [], now, effects);
         RunBroadcasts(now, effects);
         ForwardRequests(_ => true, now, effects);
     }
 
     private void FollowPrimary(long view, Instant now, Effects<Message> effects)
     {
-        var isNewPrimary = _role != Role.Backup || view > _view;
+        var isNewPrimary = _role != Role.Backup || view > _viewNumber;
         JoinView(view, effects);
-        _downServers.Remove(GetViewOwner(view));
-        _timeoutStartedAt = now;
+        _downServers.Remove(GetPrimaryNumberForView(view));
+        _roleTimeoutStartedAt = now;
         if (isNewPrimary)
         {
             EnterRole(Role.Backup, now);
@@ -554,17 +570,17 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
         {
             // This server has lost nothing. It has only missed the start of the first view.
             _role = Role.SearchingForPrimary;
-            _timeoutStartedAt = now;
+            _roleTimeoutStartedAt = now;
             return;
         }
 
         var isNewCluster = statuses.All(status => status.View == 0);
         var survivorCount = _peerStatuses.Count(peer => peer.Value.HasStoredState && CanRestoreStateFrom(peer.Key));
         var hasEnoughCopies =
-            isNewCluster || survivorCount >= NodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount);
-        if (statuses.Count < settings.Peers.Count || !(_hasStoredState || hasEnoughCopies))
+            isNewCluster || survivorCount >= IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount);
+        if (statuses.Count < settings.PeerNumbers.Count || !(_hasStoredState || hasEnoughCopies))
         {
-            PrintWaitingMessage(now, effects);
+            PrintRecoveryWaitMessageOnce(now, effects);
             return;
         }
 
@@ -573,27 +589,31 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
             _hasStoredState = true;
             PersistState(effects);
             JoinView(statuses.Select(status => status.View).DefaultIfEmpty().Max(), effects);
-            RaiseLastIssuedId(statuses.Select(status => status.LastId).DefaultIfEmpty().Max(), effects);
+            RaiseLastIssuedId(statuses.Select(status => status.LastStoredId).DefaultIfEmpty().Max(), effects);
             SendToPeers(new StatusRequest(settings.Incarnation), effects);
         }
 
         // The first view starts only when every server has state. Otherwise the slower servers of a new cluster would
         // see a view, and conclude that they have lost their disks.
-        if (_view > 0 || statuses.All(status => status.HasStoredState))
+        if (_viewNumber > 0 || statuses.All(status => status.HasStoredState))
         {
             _role = Role.SearchingForPrimary;
-            _timeoutStartedAt = now;
+            _roleTimeoutStartedAt = now;
         }
     }
 
-    private void PrintWaitingMessage(Instant now, Effects<Message> effects)
+    private void PrintRecoveryWaitMessageOnce(Instant now, Effects<Message> effects)
     {
-        if (!_hasPrintedWaitingMessage && !_hasStoredState && now - _timeoutStartedAt >= 5 * settings.FailureTimeout)
+        if (
+            !_hasPrintedRecoveryWaitMessage
+            && !_hasStoredState
+            && now - _roleTimeoutStartedAt >= 5 * settings.FailureTimeout
+        )
         {
-            _hasPrintedWaitingMessage = true;
+            _hasPrintedRecoveryWaitMessage = true;
             effects.Print(
-                $"Server {Self} has no data. It waits until all other servers respond, and until either all are new "
-                    + $"or {NodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them have their data"
+                $"Server {OwnServerNumber} has no data. It waits until all other servers respond, and until either all are new "
+                    + $"or {IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(settings.ServerCount)} of them have their data"
             );
         }
     }
@@ -601,20 +621,20 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     private void EnterRole(Role role, Instant now)
     {
         _role = role;
-        _timeoutStartedAt = now;
+        _roleTimeoutStartedAt = now;
         _peerStatuses.Clear();
-        _promisedServers.Clear();
+        _serversThatPromisedView.Clear();
         _connectedBackups.Clear();
         _requestQueue.Clear();
         _pendingBroadcast = null;
-        _hasReportedAllConnected = false;
+        _hasReportedAllBackupsConnected = false;
     }
 
     private void JoinView(long view, Effects<Message> effects)
     {
-        if (view > _view)
+        if (view > _viewNumber)
         {
-            _view = view;
+            _viewNumber = view;
             PersistState(effects);
         }
     }
@@ -623,7 +643,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     {
         if (id > _lastIssuedId)
         {
-            effects.Print($"Updated id from {_lastIssuedId} to {id} on server {Self}");
+            effects.Print($"Updated id from {_lastIssuedId} to {id} on server {OwnServerNumber}");
             _lastIssuedId = id;
             PersistState(effects);
         }
@@ -631,7 +651,12 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
 
     private void PersistState(Effects<Message> effects) =>
         effects.PersistSnapshot(
-            new PersistedServerState(OrderingProtocol.Primary, settings.ServerCount, _view, _lastIssuedId).Encode()
+            new PersistedServerState(
+                OrderingProtocol.Primary,
+                settings.ServerCount,
+                _viewNumber,
+                _lastIssuedId
+            ).Encode()
         );
 
     private void MarkBackupConnected(int backup, Effects<Message> effects)
@@ -642,9 +667,9 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
             effects.Print($"Primary Server created an connection to server {backup}");
         }
 
-        if (_connectedBackups.Count == settings.Peers.Count && !_hasReportedAllConnected)
+        if (_connectedBackups.Count == settings.PeerNumbers.Count && !_hasReportedAllBackupsConnected)
         {
-            _hasReportedAllConnected = true;
+            _hasReportedAllBackupsConnected = true;
             effects.Print("Primary server got details of all other servers");
         }
     }
@@ -659,18 +684,18 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
         }
     }
 
-    private void PrintReadyMessage(Effects<Message> effects)
+    private void PrintReadyMessageOnce(Effects<Message> effects)
     {
-        if (!_isReady)
+        if (!_hasPrintedReadyMessage)
         {
-            _isReady = true;
-            effects.Print($"Server {Self} is READY");
+            _hasPrintedReadyMessage = true;
+            effects.Print($"Server {OwnServerNumber} is READY");
         }
     }
 
     private void SendToPeers(Message message, Effects<Message> effects)
     {
-        foreach (var peer in settings.Peers)
+        foreach (var peer in settings.PeerNumbers)
         {
             effects.Send(Address.ForNode(peer), message);
         }
@@ -679,7 +704,7 @@ internal sealed partial class PrimaryBackupNode(NodeSettings settings, Persisted
     /// <summary>The update that the primary is broadcasting. There is at most one at a time.</summary>
     private sealed record PendingBroadcast(UpdateIdMessage Update, Instant StartedAt)
     {
-        public HashSet<int> StoredByServers { get; } = [];
+        public HashSet<int> ServersThatStoredUpdate { get; } = [];
 
         /// <summary>The live backups that must acknowledge before the requesting server is updated.</summary>
         public HashSet<int> AwaitedBackups { get; } = [];

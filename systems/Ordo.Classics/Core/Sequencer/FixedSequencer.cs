@@ -18,9 +18,9 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     public static readonly TimeSpan AcknowledgmentTimeout = TimeSpan.FromSeconds(1);
 
     /// <summary>How many positions of servers outside the configuration are kept. The highest ones remain.</summary>
-    public const int MaxFormerServers = 1000;
+    public const int MaxRememberedFormerServers = 1000;
 
-    private readonly Dictionary<long, ServerProgress> _progressByServerPort;
+    private readonly Dictionary<long, ServerDeliveryProgress> _progressByServerPort;
 
     /// <summary>
     /// The positions of servers that are no longer configured, by port. Without its position, a server that returns
@@ -41,20 +41,20 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     public SequencerNode(
         IEnumerable<int> ports,
         IReadOnlyList<byte[]> records,
-        int window = ServerProgress.MaxInFlightIds
+        int window = ServerDeliveryProgress.MaxInFlightIds
     )
     {
-        var saved = SequencerStateRecord.Read(records);
+        var saved = SequencerStateRecord.ReadLatest(records);
         _lastIssuedId = saved.LastIssuedId;
         _lastRespondedId = saved.LastRespondedId;
         _progressByServerPort = ports.ToDictionary(
             port => (long)port,
-            port => new ServerProgress(port, saved.AcknowledgedIdByPort.GetValueOrDefault(port), window)
+            port => new ServerDeliveryProgress(port, saved.AcknowledgedIdByPort.GetValueOrDefault(port), window)
         );
         _formerServerAcknowledgedIds = saved
             .AcknowledgedIdByPort.Where(server => !_progressByServerPort.ContainsKey(server.Key))
             .OrderByDescending(server => server.Value)
-            .Take(MaxFormerServers)
+            .Take(MaxRememberedFormerServers)
             .ToDictionary();
     }
 
@@ -85,7 +85,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
                 break;
             case SequencerMessageKind.ClosedWithoutAck:
                 _progressByServerPort[from.Number].OnClosedWithoutAck(message.Id, now, effects);
-                SkipServerIfFailed(_progressByServerPort[from.Number], now, effects);
+                MarkServerNotLiveIfFailed(_progressByServerPort[from.Number], now, effects);
                 break;
             default:
                 throw new ArgumentException($"The sequencer cannot receive {message}.", nameof(message));
@@ -97,7 +97,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     public void OnDisconnected(Address peer, Instant now, Effects<SequencerMessage> effects)
     {
         _progressByServerPort[peer.Number].OnDisconnected(now);
-        SkipServerIfFailed(_progressByServerPort[peer.Number], now, effects);
+        MarkServerNotLiveIfFailed(_progressByServerPort[peer.Number], now, effects);
         RespondToClients(effects);
     }
 
@@ -106,18 +106,24 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         foreach (var server in _progressByServerPort.Values)
         {
             server.Tick(now, effects);
-            SkipServerIfFailed(server, now, effects);
+            MarkServerNotLiveIfFailed(server, now, effects);
         }
 
         RespondToClients(effects);
     }
 
-    private static Instant GetNextDeadline(ServerProgress server) =>
-        server.IsLive ? Instant.Min(server.NextTickAt, server.WaitingSince + AcknowledgmentTimeout) : server.NextTickAt;
+    private static Instant GetNextDeadline(ServerDeliveryProgress server) =>
+        server.IsLive
+            ? Instant.Min(server.NextTickAt, server.WaitStartedAt + AcknowledgmentTimeout)
+            : server.NextTickAt;
 
-    private static void SkipServerIfFailed(ServerProgress server, Instant now, Effects<SequencerMessage> effects)
+    private static void MarkServerNotLiveIfFailed(
+        ServerDeliveryProgress server,
+        Instant now,
+        Effects<SequencerMessage> effects
+    )
     {
-        var hasTimedOut = server.WaitingSince + AcknowledgmentTimeout <= now;
+        var hasTimedOut = server.WaitStartedAt + AcknowledgmentTimeout <= now;
         if (server.IsLive && (server.IsRecovering || hasTimedOut))
         {
             server.IsLive = false;
@@ -137,7 +143,12 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         }
     }
 
-    private void OnAcknowledgment(ServerProgress server, long id, Instant now, Effects<SequencerMessage> effects)
+    private void OnAcknowledgment(
+        ServerDeliveryProgress server,
+        long id,
+        Instant now,
+        Effects<SequencerMessage> effects
+    )
     {
         // Anyone can send IDs to a server, so it may report one that has not been issued yet.
         server.OnAcknowledgment(Math.Min(id, _lastIssuedId), now);
@@ -154,7 +165,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
     /// A server counts as live only once it has every ID that a client has received. Otherwise the next client would
     /// have to wait for the server's whole backlog.
     /// </summary>
-    private bool HasCaughtUp(ServerProgress server) =>
+    private bool HasCaughtUp(ServerDeliveryProgress server) =>
         !server.IsRecovering && server.LastAcknowledgedId >= _lastRespondedId;
 
     /// <summary>Answers the clients whose IDs every live server has delivered.</summary>
@@ -202,7 +213,7 @@ internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<
     private readonly PriorityQueue<(Address Sender, long Id), long> _holdBackQueue = new();
 
     /// <summary>The last ID that was delivered, or 0.</summary>
-    public long LastDeliveredId { get; private set; } = ServerStateRecord.Read(records).LastDeliveredId;
+    public long LastDeliveredId { get; private set; } = DeliveryServerStateRecord.ReadLatest(records).LastDeliveredId;
 
     public Instant NextTickAt => Instant.DistantFuture;
 
@@ -215,7 +226,7 @@ internal sealed class DeliveryServerNode(IReadOnlyList<byte[]> records) : INode<
             if (lowest.Id == LastDeliveredId + 1)
             {
                 LastDeliveredId = lowest.Id;
-                effects.PersistSnapshot(new ServerStateRecord(LastDeliveredId).ToBytes());
+                effects.PersistSnapshot(new DeliveryServerStateRecord(LastDeliveredId).ToBytes());
             }
 
             // A duplicate is acknowledged too, because the first acknowledgment may have been lost.

@@ -15,7 +15,7 @@ internal sealed record SequencerStateRecord(
     private const string FormatId = "sequencer/1";
 
     /// <exception cref="FormatException">The records have another format.</exception>
-    public static SequencerStateRecord Read(IReadOnlyList<byte[]> records)
+    public static SequencerStateRecord ReadLatest(IReadOnlyList<byte[]> records)
     {
         Dictionary<int, long> acknowledged = [];
         if (records.Count == 0)
@@ -27,7 +27,7 @@ internal sealed record SequencerStateRecord(
         var format = reader.ReadString();
         var lastIssuedId = (long)reader.ReadVarUInt64();
         var lastRespondedId = (long)reader.ReadVarUInt64();
-        while (reader is { Remaining: > 0, HasFailed: false })
+        while (reader is { RemainingBytes: > 0, HasFailed: false })
         {
             var port = (int)reader.ReadVarUInt64();
             acknowledged[port] = (long)reader.ReadVarUInt64();
@@ -56,23 +56,23 @@ internal sealed record SequencerStateRecord(
 
 /// <summary>The durable state of a server. Each record replaces the one before it.</summary>
 /// <param name="LastDeliveredId">The last ID that the server has delivered.</param>
-internal sealed record ServerStateRecord(long LastDeliveredId)
+internal sealed record DeliveryServerStateRecord(long LastDeliveredId)
 {
     private const string FormatId = "sequencer-server/1";
 
     /// <exception cref="FormatException">The records have another format.</exception>
-    public static ServerStateRecord Read(IReadOnlyList<byte[]> records)
+    public static DeliveryServerStateRecord ReadLatest(IReadOnlyList<byte[]> records)
     {
         if (records.Count == 0)
         {
-            return new ServerStateRecord(0);
+            return new DeliveryServerStateRecord(0);
         }
 
         var reader = new ByteReader(records[^1]);
         var format = reader.ReadString();
         var lastDeliveredId = (long)reader.ReadVarUInt64();
         return format == FormatId && reader.IsFullyConsumed
-            ? new ServerStateRecord(lastDeliveredId)
+            ? new DeliveryServerStateRecord(lastDeliveredId)
             : throw new FormatException($"The records do not have the format {FormatId}.");
     }
 

@@ -14,14 +14,14 @@ internal static class FileNameValidator
     public const string PartialFileSuffix = ".ordo-part";
 
     /// <summary>What separates components, on every system alike.</summary>
-    public const string Separators = "/\\";
+    public const string PathSeparators = "/\\";
 
     /// <summary>Takes the last component of a name, as the classic protocol has it.</summary>
     /// <param name="error">Why it is none, as the end of a sentence.</param>
     /// <param name="allowHidden">Whether it may begin with a dot.</param>
-    public static bool TryGetFileName(string text, out string name, out string error, bool allowHidden = false)
+    public static bool TryExtractValidFileName(string text, out string name, out string error, bool allowHidden = false)
     {
-        name = text[(text.AsSpan().LastIndexOfAny(Separators) + 1)..];
+        name = text[(text.AsSpan().LastIndexOfAny(PathSeparators) + 1)..];
         error = IsAbsolute(text) ? "it begins at the root" : Validate(name, allowHidden) ?? "";
         return error.Length == 0;
     }
@@ -35,7 +35,7 @@ internal static class FileNameValidator
         {
             "" => "it is empty",
             "." or ".." => "it leads to another folder",
-            _ when name.ContainsAny(Separators) => "it has several components",
+            _ when name.ContainsAny(PathSeparators) => "it has several components",
             _ when name.ContainsAnyInRange('\0', '\u001f') || name.ContainsAnyInRange('\u007f', '\u009f') =>
                 "it has control characters",
             _ when Encoding.UTF8.GetByteCount(name) > MaxNameBytes => $"it is longer than {MaxNameBytes} bytes",

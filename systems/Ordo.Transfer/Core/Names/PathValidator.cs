@@ -16,7 +16,12 @@ internal static class PathValidator
     /// <param name="components">At least one; each is a name that <see cref="FileNameValidator"/> takes.</param>
     /// <param name="error">Why it is no such path, as the end of a sentence.</param>
     /// <param name="allowHidden">Whether a component may begin with a dot.</param>
-    public static bool TrySplit(string text, out string[] components, out string error, bool allowHidden = false)
+    public static bool TryValidateAndSplit(
+        string text,
+        out string[] components,
+        out string error,
+        bool allowHidden = false
+    )
     {
         components = [];
         error = "";
@@ -30,7 +35,7 @@ internal static class PathValidator
         }
         else
         {
-            components = text.Split(FileNameValidator.Separators.ToCharArray(), MaxDepth + 1);
+            components = text.Split(FileNameValidator.PathSeparators.ToCharArray(), MaxDepth + 1);
             error =
                 components.Length > MaxDepth
                     ? $"it is deeper than {MaxDepth} folders"

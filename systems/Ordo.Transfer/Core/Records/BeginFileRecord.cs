@@ -12,7 +12,7 @@ internal readonly record struct BeginFileRecord(int FileIndex, long StartOffset)
     {
         var reader = new ByteReader(body);
         record = new BeginFileRecord(
-            reader.ReadBoundedInt32(FileOffer.MaxFilesPerSession),
+            reader.ReadBoundedVarInt32(FileOffer.MaxFilesPerSession),
             (long)reader.ReadVarUInt64()
         );
         return reader.IsFullyConsumed && record.StartOffset >= 0;

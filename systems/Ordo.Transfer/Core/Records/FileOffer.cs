@@ -5,19 +5,19 @@ namespace Ordo.Transfer.Core.Records;
 
 /// <summary>A file that could be sent.</summary>
 /// <param name="FileIndex">Its place among the files of the session, from 0.</param>
-/// <param name="Path">What it is to be called, components separated by <c>/</c>.</param>
+/// <param name="RemotePath">What it is to be called, components separated by <c>/</c>.</param>
 /// <param name="ModifiedAtUnixMs">
 /// When it was changed last, in milliseconds since 1970; with path and size it tells files apart.
 /// </param>
-/// <param name="Digest">
+/// <param name="PreviouslySentDigest">
 /// The SHA-256 of all of it, if an earlier session sent it all without hearing what became of it; else empty.
 /// </param>
 internal sealed record FileOffer(
     int FileIndex,
-    string Path,
+    string RemotePath,
     long Size,
     long ModifiedAtUnixMs,
-    ReadOnlyMemory<byte> Digest = default
+    ReadOnlyMemory<byte> PreviouslySentDigest = default
 )
 {
     /// <summary>The bytes of a digest.</summary>
@@ -36,7 +36,7 @@ internal sealed record FileOffer(
     public bool IsResumable => Size >= MinResumableSize;
 
     /// <summary>Whether the sender waits for the offset to begin at, or for the word that the file is there.</summary>
-    public bool RequiresReply => IsResumable || !Digest.IsEmpty;
+    public bool RequiresReplyBeforeContent => IsResumable || !PreviouslySentDigest.IsEmpty;
 
     /// <summary>Reads it from a body.</summary>
     /// <returns>Null when it is none.</returns>
@@ -44,7 +44,7 @@ internal sealed record FileOffer(
     {
         var reader = new ByteReader(body);
         var offer = new FileOffer(
-            reader.ReadBoundedInt32(MaxFilesPerSession),
+            reader.ReadBoundedVarInt32(MaxFilesPerSession),
             reader.ReadString(),
             (long)reader.ReadVarUInt64(),
             reader.ReadVarInt64(),
@@ -52,8 +52,8 @@ internal sealed record FileOffer(
         );
         return
             reader.IsFullyConsumed
-            && offer is { Size: >= 0, Digest.Length: 0 or DigestSize }
-            && Encoding.UTF8.GetByteCount(offer.Path) <= MaxPathBytes
+            && offer is { Size: >= 0, PreviouslySentDigest.Length: 0 or DigestSize }
+            && Encoding.UTF8.GetByteCount(offer.RemotePath) <= MaxPathBytes
             ? offer
             : null;
     }
@@ -61,9 +61,9 @@ internal sealed record FileOffer(
     public void Write(ByteWriter writer)
     {
         writer.WriteVarUInt64((ulong)FileIndex);
-        writer.WriteString(Path);
+        writer.WriteString(RemotePath);
         writer.WriteVarUInt64((ulong)Size);
         writer.WriteVarInt64(ModifiedAtUnixMs);
-        writer.WriteLengthPrefixedBytes(Digest.Span);
+        writer.WriteLengthPrefixedBytes(PreviouslySentDigest.Span);
     }
 }

@@ -23,17 +23,17 @@ internal enum FileReplyKind : byte
 }
 
 /// <summary>What the receiver says of a file.</summary>
-/// <param name="StartOffset">With <see cref="FileReplyKind.Proceed"/>, the offset to begin at.</param>
+/// <param name="ResumeOffset">With <see cref="FileReplyKind.Proceed"/>, the offset to begin at.</param>
 /// <param name="NameSuffixOrReason">
 /// What was added to the name (<see cref="FileReplyKind.Stored"/>), such as <c>.1</c>, or why it is refused.
 /// </param>
-/// <param name="Digest">With <see cref="FileReplyKind.Proceed"/>, the SHA-256 of what is there; empty from offset 0.</param>
+/// <param name="ExistingPrefixDigest">With <see cref="FileReplyKind.Proceed"/>, the SHA-256 of what is there; empty from offset 0.</param>
 internal sealed record FileReply(
     FileReplyKind Kind,
     int FileIndex,
-    long StartOffset = 0,
+    long ResumeOffset = 0,
     string NameSuffixOrReason = "",
-    ReadOnlyMemory<byte> Digest = default
+    ReadOnlyMemory<byte> ExistingPrefixDigest = default
 )
 {
     /// <summary>The longest text, in characters: with all else a reply still fits in an acknowledgement.</summary>
@@ -46,14 +46,14 @@ internal sealed record FileReply(
         var reader = new ByteReader(bytes);
         var reply = new FileReply(
             (FileReplyKind)reader.ReadByte(),
-            reader.ReadBoundedInt32(FileOffer.MaxFilesPerSession),
+            reader.ReadBoundedVarInt32(FileOffer.MaxFilesPerSession),
             (long)reader.ReadVarUInt64(),
             reader.ReadString(),
             reader.ReadLengthPrefixedBytes().ToArray()
         );
         return
             reader.IsFullyConsumed
-            && reply is { Kind: >= FileReplyKind.Proceed and <= FileReplyKind.SessionEnded, StartOffset: >= 0 }
+            && reply is { Kind: >= FileReplyKind.Proceed and <= FileReplyKind.SessionEnded, ResumeOffset: >= 0 }
             ? reply
             : null;
     }
@@ -63,13 +63,13 @@ internal sealed record FileReply(
         var writer = new ByteWriter();
         writer.WriteByte((byte)Kind);
         writer.WriteVarUInt64((ulong)FileIndex);
-        writer.WriteVarUInt64((ulong)StartOffset);
+        writer.WriteVarUInt64((ulong)ResumeOffset);
         writer.WriteString(
             NameSuffixOrReason.Length <= MaxSuffixOrReasonLength
                 ? NameSuffixOrReason
                 : NameSuffixOrReason[..MaxSuffixOrReasonLength]
         );
-        writer.WriteLengthPrefixedBytes(Digest.Span);
+        writer.WriteLengthPrefixedBytes(ExistingPrefixDigest.Span);
         return writer.ToArray();
     }
 }

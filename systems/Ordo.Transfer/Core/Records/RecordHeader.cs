@@ -31,7 +31,7 @@ internal enum RecordKind : byte
 internal readonly record struct RecordHeader(RecordKind Kind, int BodyLength)
 {
     /// <summary>The bytes of a head.</summary>
-    public const int Size = 5;
+    public const int EncodedSize = 5;
 
     /// <summary>The longest body of <see cref="RecordKind.Content"/>: one write to the disk.</summary>
     public const int MaxContentSize = 64 * 1024;

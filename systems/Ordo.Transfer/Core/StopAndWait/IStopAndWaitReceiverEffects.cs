@@ -6,7 +6,7 @@ namespace Ordo.Transfer.Core.StopAndWait;
 /// </remarks>
 internal interface IStopAndWaitReceiverEffects
 {
-    void SendDatagram(Peer to, ReadOnlySpan<byte> datagram);
+    void SendDatagram(PeerEndPoint to, ReadOnlySpan<byte> datagram);
 
     /// <summary>
     /// Takes on a file: its name is one that may be stored, and there is room for it. Nothing is created yet.
@@ -14,7 +14,7 @@ internal interface IStopAndWaitReceiverEffects
     /// <returns>
     /// False when it is refused or too much waits for the disk; the client is not told, but begins again.
     /// </returns>
-    bool TryBeginFile(long sessionId, Peer from, StopAndWaitStartMessage start);
+    bool TryBeginFile(long sessionId, PeerEndPoint from, StopAndWaitStartMessage start);
 
     /// <summary>Takes over the next bytes of a file.</summary>
     /// <returns>False when there is no room for them now; the client sends them again.</returns>
@@ -30,16 +30,16 @@ internal interface IStopAndWaitReceiverEffects
 
     void ReportSessionEvent(
         StopAndWaitSessionEvent sessionEvent,
-        Peer from,
+        PeerEndPoint from,
         StopAndWaitStartMessage start,
         long received
     );
 
     /// <summary>Somebody begins a file while as many are served as may be; there is no answer.</summary>
-    void ReportSessionLimitReached(Peer from);
+    void ReportSessionLimitReached(PeerEndPoint from);
 
     /// <summary>A data message came from somebody who has no session.</summary>
-    void ReportUnknownPeer(Peer from);
+    void ReportUnknownPeer(PeerEndPoint from);
 }
 
 /// <summary>What people are told about a session.</summary>

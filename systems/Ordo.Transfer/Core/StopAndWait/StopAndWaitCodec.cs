@@ -31,7 +31,7 @@ internal static class StopAndWaitCodec
         throwOnInvalidBytes: true
     );
 
-    private static ReadOnlySpan<byte> Delimiter => " | "u8;
+    private static ReadOnlySpan<byte> FieldDelimiter => " | "u8;
 
     /// <summary>
     /// Reads a start: type and number from the left, the size from the right, so that a name may hold the delimiter.
@@ -44,10 +44,10 @@ internal static class StopAndWaitCodec
             return false;
         }
 
-        var delimiterIndex = rest.LastIndexOf(Delimiter);
+        var delimiterIndex = rest.LastIndexOf(FieldDelimiter);
         if (
             delimiterIndex < 0
-            || !TryReadNumber(rest[(delimiterIndex + Delimiter.Length)..], out var size, out var supportsFastMode)
+            || !TryReadNumber(rest[(delimiterIndex + FieldDelimiter.Length)..], out var size, out var supportsFastMode)
             || !Utf8.IsValid(rest[..delimiterIndex])
         )
         {
@@ -77,7 +77,7 @@ internal static class StopAndWaitCodec
             return false;
         }
 
-        var delimiterIndex = datagram.IndexOf(Delimiter);
+        var delimiterIndex = datagram.IndexOf(FieldDelimiter);
         if (delimiterIndex < 0)
         {
             var isDataAck = TryReadNumber(datagram, out var expected, out _);
@@ -87,7 +87,11 @@ internal static class StopAndWaitCodec
 
         if (
             !TryReadNumber(datagram[..delimiterIndex], out var nextSequence, out _)
-            || !TryReadNumber(datagram[(delimiterIndex + Delimiter.Length)..], out var size, out var supportsFastMode)
+            || !TryReadNumber(
+                datagram[(delimiterIndex + FieldDelimiter.Length)..],
+                out var size,
+                out var supportsFastMode
+            )
         )
         {
             return false;
@@ -155,25 +159,25 @@ internal static class StopAndWaitCodec
             return false;
         }
 
-        var delimiterIndex = datagram.IndexOf(Delimiter);
+        var delimiterIndex = datagram.IndexOf(FieldDelimiter);
         if (delimiterIndex < 0 || !TryReadNumber(datagram[..delimiterIndex], out sequence, out _))
         {
             return false;
         }
 
-        rest = datagram[(delimiterIndex + Delimiter.Length)..];
+        rest = datagram[(delimiterIndex + FieldDelimiter.Length)..];
         return true;
     }
 
     /// <summary>Passes over the type and the delimiter behind it.</summary>
     private static bool TrySkipMessageType(ref ReadOnlySpan<byte> datagram, byte type)
     {
-        if (datagram.IsEmpty || datagram[0] != type || !datagram[1..].StartsWith(Delimiter))
+        if (datagram.IsEmpty || datagram[0] != type || !datagram[1..].StartsWith(FieldDelimiter))
         {
             return false;
         }
 
-        datagram = datagram[(1 + Delimiter.Length)..];
+        datagram = datagram[(1 + FieldDelimiter.Length)..];
         return true;
     }
 

@@ -15,10 +15,14 @@ internal sealed record StopAndWaitStartMessage(
 
 /// <summary>An acknowledgement.</summary>
 /// <param name="NextSequenceNumber">The number of the message that the server waits for.</param>
-/// <param name="BufferSize">
+/// <param name="ReceiverMaxDatagramSize">
 /// The largest datagram that the server takes; only the acknowledgement of a start has it.
 /// </param>
 /// <param name="SupportsFastMode">
 /// Whether that size is written with one leading zero, as <see cref="StopAndWaitStartMessage.SupportsFastMode"/>.
 /// </param>
-internal readonly record struct StopAndWaitAck(long NextSequenceNumber, long? BufferSize, bool SupportsFastMode);
+internal readonly record struct StopAndWaitAck(
+    long NextSequenceNumber,
+    long? ReceiverMaxDatagramSize,
+    bool SupportsFastMode
+);

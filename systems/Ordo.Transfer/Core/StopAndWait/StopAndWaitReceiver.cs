@@ -5,7 +5,7 @@ namespace Ordo.Transfer.Core.StopAndWait;
 /// <summary>The receiving half of the classic protocol, for many clients at once.</summary>
 /// <remarks>
 /// There is a session for each address and port. The shell calls <see cref="HandleDatagram"/> with each datagram,
-/// <see cref="Tick"/> at the <see cref="Deadline"/>, and tells what became of each file it was to finish. The last
+/// <see cref="Tick"/> at the <see cref="NextTickAt"/>, and tells what became of each file it was to finish. The last
 /// message of a file, and the start of an empty one, is acknowledged once the file stands under its name; every message
 /// before once the shell has taken its bytes over. No answer is longer than what it answers, but for one byte that the
 /// acknowledgement of a start may have more: forging addresses gains nothing.
@@ -16,20 +16,20 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>How long a finished session still repeats its last acknowledgement.</summary>
-    public static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(1);
 
     /// <summary>
     /// Two starts at least this far apart, without data between, come from a client that began anew at its old port.
     /// </summary>
     /// <remarks>Clients repeat a start after 0.5 s; what the network doubles comes at nearly the same time.</remarks>
-    public static readonly TimeSpan MinRestartInterval = TimeSpan.FromSeconds(0.4);
+    public static readonly TimeSpan MinStartGapForClientRestart = TimeSpan.FromSeconds(0.4);
 
     /// <summary>
     /// With too many sessions, one without data gives way after this time: a client that is there is heard sooner.
     /// </summary>
     public static readonly TimeSpan HalfOpenEvictionAge = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<Peer, StopAndWaitSession> _sessions = [];
+    private readonly Dictionary<PeerEndPoint, StopAndWaitSession> _sessionsByPeer = [];
     private readonly Dictionary<long, StopAndWaitSession> _sessionsById = [];
 
     /// <summary>
@@ -40,12 +40,12 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     private long _lastSessionId;
 
     /// <summary>When <see cref="Tick"/> is due: then or somewhat later a session is over.</summary>
-    public Instant Deadline => _deadlines.Count > 0 ? new Instant(_deadlines.Min.DueAt) : Instant.DistantFuture;
+    public Instant NextTickAt => _deadlines.Count > 0 ? new Instant(_deadlines.Min.DueAt) : Instant.DistantFuture;
 
-    public int SessionCount => _sessions.Count;
+    public int SessionCount => _sessionsByPeer.Count;
 
     /// <summary>How many senders another protocol serves: they count against the same limit.</summary>
-    public int FastSessionCount { get; set; }
+    public int FastModeSessionCount { get; set; }
 
     /// <summary>
     /// How many of them are looked at when their time has come: those whose file is not just being stored.
@@ -53,7 +53,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     public int ScheduledDeadlineCount => _deadlines.Count;
 
     /// <summary>Takes a datagram. What is no message, or too long, is ignored.</summary>
-    public void HandleDatagram(Instant now, Peer from, ReadOnlySpan<byte> datagram)
+    public void HandleDatagram(Instant now, PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
         if (datagram.Length > options.MaxDatagramSize)
         {
@@ -79,15 +79,15 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         }
 
         session.State = StopAndWaitSessionState.Finished;
-        ScheduleDeadline(session, now + LingerTime);
+        ScheduleDeadline(session, now + FinishedSessionLingerTime);
         if (session.StartMessage.FileSize == 0)
         {
             SendStartAck(session);
         }
         else
         {
-            session.NextSequenceNumber++;
-            SendAck(session.Peer, session.NextSequenceNumber);
+            session.ExpectedSequenceNumber++;
+            SendDataAck(session.Peer, session.ExpectedSequenceNumber);
         }
     }
 
@@ -103,9 +103,9 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     /// <summary>
     /// Forgets this client's session if it has no data yet, without a word: another protocol goes on with it.
     /// </summary>
-    public void HandOffToFastMode(Peer from)
+    public void DropHalfOpenSessionForFastMode(PeerEndPoint from)
     {
-        if (_sessions.TryGetValue(from, out var session) && session.IsHalfOpen)
+        if (_sessionsByPeer.TryGetValue(from, out var session) && session.IsHalfOpen)
         {
             RemoveSession(session);
             effects.DiscardFile(session.Id);
@@ -114,12 +114,12 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
 
     public void Tick(Instant now)
     {
-        while (Deadline <= now)
+        while (NextTickAt <= now)
         {
             var session = _sessionsById[_deadlines.Min.Id];
-            if (session.Deadline > now)
+            if (session.ExpiresAt > now)
             {
-                ScheduleDeadline(session, session.Deadline);
+                ScheduleDeadline(session, session.ExpiresAt);
                 continue;
             }
 
@@ -138,9 +138,9 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         }
     }
 
-    private void HandleStartMessage(Instant now, Peer from, StopAndWaitStartMessage start)
+    private void HandleStartMessage(Instant now, PeerEndPoint from, StopAndWaitStartMessage start)
     {
-        if (!_sessions.TryGetValue(from, out var existing))
+        if (!_sessionsByPeer.TryGetValue(from, out var existing))
         {
             BeginSession(now, from, start);
         }
@@ -170,7 +170,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         else if (
             session.State == StopAndWaitSessionState.Receiving
             && session.DuplicateStartReceivedAt != Instant.DistantPast
-            && now - session.DuplicateStartReceivedAt >= MinRestartInterval
+            && now - session.DuplicateStartReceivedAt >= MinStartGapForClientRestart
         )
         {
             ReplaceSession(now, session, session.StartMessage);
@@ -200,15 +200,16 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
             && existing.State == StopAndWaitSessionState.Finished
         )
         {
-            session.PreviousSessionFinalAckNumber = existing.NextSequenceNumber;
+            session.PreviousSessionFinalAckNumber = existing.ExpectedSequenceNumber;
         }
     }
 
-    private StopAndWaitSession? BeginSession(Instant now, Peer from, StopAndWaitStartMessage start)
+    private StopAndWaitSession? BeginSession(Instant now, PeerEndPoint from, StopAndWaitStartMessage start)
     {
         var session = new StopAndWaitSession(++_lastSessionId, from, start);
         var canUpgrade = start.SupportsFastMode && options.SupportsFastMode;
-        var hasCapacity = _sessions.Count + FastSessionCount < options.MaxSessions || TryEvictHalfOpenSession(now);
+        var hasCapacity =
+            _sessionsByPeer.Count + FastModeSessionCount < options.MaxSessions || TryEvictHalfOpenSession(now);
         if (!hasCapacity && !canUpgrade)
         {
             effects.ReportSessionLimitReached(from);
@@ -224,13 +225,13 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
             return null;
         }
 
-        _sessions.Add(from, session);
+        _sessionsByPeer.Add(from, session);
         _sessionsById.Add(session.Id, session);
         ScheduleDeadline(session, now + IdleTimeout);
         effects.ReportSessionEvent(StopAndWaitSessionEvent.Started, from, start, 0);
         if (session.HasReceivedAllBytes && !canUpgrade)
         {
-            FinishFile(session);
+            BeginStoringFile(session);
         }
         else
         {
@@ -243,12 +244,12 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     /// <summary>Removes a session of which only a start came, and that a while ago.</summary>
     private bool TryEvictHalfOpenSession(Instant now)
     {
-        foreach (var session in _sessions.Values)
+        foreach (var session in _sessionsByPeer.Values)
         {
             if (
                 session.IsHalfOpen
                 && session.State == StopAndWaitSessionState.Receiving
-                && session.Deadline - now <= IdleTimeout - HalfOpenEvictionAge
+                && session.ExpiresAt - now <= IdleTimeout - HalfOpenEvictionAge
             )
             {
                 effects.DiscardFile(session.Id);
@@ -260,15 +261,15 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         return false;
     }
 
-    private void HandleData(Instant now, Peer from, long sequence, ReadOnlySpan<byte> bytes, int maxAckSize)
+    private void HandleData(Instant now, PeerEndPoint from, long sequence, ReadOnlySpan<byte> bytes, int maxAckSize)
     {
-        if (!_sessions.TryGetValue(from, out var session))
+        if (!_sessionsByPeer.TryGetValue(from, out var session))
         {
             effects.ReportUnknownPeer(from);
             return;
         }
 
-        if (sequence == session.NextSequenceNumber)
+        if (sequence == session.ExpectedSequenceNumber)
         {
             if (session.State == StopAndWaitSessionState.Receiving)
             {
@@ -278,7 +279,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
             return; // The last message again, while the disk is at it: there is no answer yet.
         }
 
-        if (sequence < session.NextSequenceNumber)
+        if (sequence < session.ExpectedSequenceNumber)
         {
             effects.ReportSessionEvent(
                 StopAndWaitSessionEvent.DuplicateReceived,
@@ -290,9 +291,9 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
 
         ResetIdleDeadline(now, session);
         var isFromPreviousSession = session.IsHalfOpen && sequence + 1 == session.PreviousSessionFinalAckNumber;
-        SendAck(
+        SendDataAck(
             from,
-            isFromPreviousSession ? session.PreviousSessionFinalAckNumber : session.NextSequenceNumber,
+            isFromPreviousSession ? session.PreviousSessionFinalAckNumber : session.ExpectedSequenceNumber,
             maxAckSize
         );
     }
@@ -316,15 +317,15 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         );
         if (session.HasReceivedAllBytes)
         {
-            FinishFile(session);
+            BeginStoringFile(session);
             return;
         }
 
-        session.NextSequenceNumber++;
-        SendAck(session.Peer, session.NextSequenceNumber);
+        session.ExpectedSequenceNumber++;
+        SendDataAck(session.Peer, session.ExpectedSequenceNumber);
     }
 
-    private void FinishFile(StopAndWaitSession session)
+    private void BeginStoringFile(StopAndWaitSession session)
     {
         session.State = StopAndWaitSessionState.Storing;
         UnscheduleDeadline(session); // The disk takes its time, and answers in any case.
@@ -335,19 +336,19 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
     {
         if (session.State == StopAndWaitSessionState.Receiving)
         {
-            session.Deadline = now + IdleTimeout;
+            session.ExpiresAt = now + IdleTimeout;
         }
     }
 
     private void ScheduleDeadline(StopAndWaitSession session, Instant deadline)
     {
         UnscheduleDeadline(session);
-        (session.Deadline, session.NextDeadlineCheckAt) = (deadline, deadline);
+        (session.ExpiresAt, session.NextExpiryCheckAt) = (deadline, deadline);
         _deadlines.Add((deadline.Microseconds, session.Id));
     }
 
     private void UnscheduleDeadline(StopAndWaitSession session) =>
-        _deadlines.Remove((session.NextDeadlineCheckAt.Microseconds, session.Id));
+        _deadlines.Remove((session.NextExpiryCheckAt.Microseconds, session.Id));
 
     private void SendStartAck(StopAndWaitSession session)
     {
@@ -366,7 +367,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
         );
     }
 
-    private void SendAck(Peer to, long nextSequence, int maxAckSize = int.MaxValue)
+    private void SendDataAck(PeerEndPoint to, long nextSequence, int maxAckSize = int.MaxValue)
     {
         Span<byte> ack = stackalloc byte[StopAndWaitCodec.MaxAckSize];
         var size = StopAndWaitCodec.WriteDataAck(ack, nextSequence);
@@ -378,7 +379,7 @@ internal sealed class StopAndWaitReceiver(StopAndWaitReceiverOptions options, IS
 
     private void RemoveSession(StopAndWaitSession session)
     {
-        _sessions.Remove(session.Peer);
+        _sessionsByPeer.Remove(session.Peer);
         _sessionsById.Remove(session.Id);
         UnscheduleDeadline(session);
     }

@@ -5,7 +5,7 @@ namespace Ordo.Transfer.Core.StopAndWait;
 /// <summary>What the shell of a <see cref="StopAndWaitSender"/> does next.</summary>
 internal enum StopAndWaitSenderAction
 {
-    /// <summary>Wait for datagrams, until <see cref="StopAndWaitSender.Deadline"/>.</summary>
+    /// <summary>Wait for datagrams, until <see cref="StopAndWaitSender.AckDeadline"/>.</summary>
     Wait,
 
     /// <summary>Send <see cref="StopAndWaitSender.PendingDatagram"/>.</summary>
@@ -34,8 +34,8 @@ internal enum StopAndWaitSenderAction
 /// The sending half of the classic protocol: one message at a time, each acknowledged before the next.
 /// </summary>
 /// <remarks>
-/// The shell calls <see cref="SendStartMessage"/>, then <see cref="HandleDatagram"/> with each datagram and <see cref="Tick"/> at the
-/// <see cref="Deadline"/>, and does what each of them returns.
+/// The shell calls <see cref="RequestStartMessageSend"/>, then <see cref="HandleDatagram"/> with each datagram and <see cref="Tick"/> at the
+/// <see cref="AckDeadline"/>, and does what each of them returns.
 /// </remarks>
 internal sealed class StopAndWaitSender
 {
@@ -43,21 +43,21 @@ internal sealed class StopAndWaitSender
     public static readonly TimeSpan AckTimeout = TimeSpan.FromSeconds(0.5);
 
     /// <summary>How often one message is sent at most.</summary>
-    public const int MaxTransmissions = 5;
+    public const int MaxTransmissionsPerMessage = 5;
 
     /// <summary>The largest datagram of UDP over IPv4; a server that offers more gets no larger ones.</summary>
-    private const int MaxDatagramSize = 65_507;
+    private const int MaxUdpDatagramSize = 65_507;
 
     /// <summary>Of a data message with the highest number.</summary>
     private const int MaxDataHeaderSize = 32;
 
-    private readonly Peer _server;
+    private readonly PeerEndPoint _server;
     private readonly long _fileSize;
     private readonly bool _supportsFastMode;
     private byte[] _datagramBuffer = new byte[StopAndWaitCodec.MaxStartMessageSize];
-    private int _maxDatagramSize;
+    private int _negotiatedMaxDatagramSize;
     private int _headerSize;
-    private int _datagramSize;
+    private int _pendingDatagramSize;
     private long _sequenceNumber;
     private int _transmissionCount;
     private bool _isStartAcknowledged;
@@ -68,41 +68,41 @@ internal sealed class StopAndWaitSender
     /// Its name on the server, at most <c>MaxHeaderSize - MaxAckSize</c> bytes (<see cref="StopAndWaitCodec"/>).
     /// </param>
     /// <param name="supportsFastMode">Whether to show that this sender can do more than the classic protocol.</param>
-    public StopAndWaitSender(Peer server, string name, long totalSize, bool supportsFastMode)
+    public StopAndWaitSender(PeerEndPoint server, string name, long totalSize, bool supportsFastMode)
     {
         (_server, _fileSize, _supportsFastMode) = (server, totalSize, supportsFastMode);
-        _datagramSize = StopAndWaitCodec.WriteStartMessage(
+        _pendingDatagramSize = StopAndWaitCodec.WriteStartMessage(
             _datagramBuffer,
             new StopAndWaitStartMessage(_sequenceNumber, name, totalSize, supportsFastMode)
         );
     }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
-    public Instant Deadline { get; private set; } = Instant.DistantFuture;
+    public Instant AckDeadline { get; private set; } = Instant.DistantFuture;
 
     /// <summary>How many bytes of the file the server has acknowledged.</summary>
     public long AckedBytes { get; private set; }
 
-    public ReadOnlySpan<byte> PendingDatagram => _datagramBuffer.AsSpan(0, _datagramSize);
+    public ReadOnlySpan<byte> PendingDatagram => _datagramBuffer.AsSpan(0, _pendingDatagramSize);
 
     public bool IsStartAcknowledged => _isStartAcknowledged;
 
     /// <summary>Where the next bytes of the file belong.</summary>
-    public Span<byte> PayloadBuffer => _datagramBuffer.AsSpan(_headerSize, _datagramSize - _headerSize);
+    public Span<byte> PayloadBuffer => _datagramBuffer.AsSpan(_headerSize, _pendingDatagramSize - _headerSize);
 
-    public StopAndWaitSenderAction SendStartMessage(Instant now) => TransmitPendingDatagram(now);
+    public StopAndWaitSenderAction RequestStartMessageSend(Instant now) => ArmAckTimerAndRequestSend(now);
 
     /// <summary>The next bytes are in <see cref="PayloadBuffer"/>: sends them.</summary>
-    public StopAndWaitSenderAction OnPayloadFilled(Instant now) => TransmitPendingDatagram(now);
+    public StopAndWaitSenderAction OnPayloadFilled(Instant now) => ArmAckTimerAndRequestSend(now);
 
     /// <summary>
     /// Takes a datagram; all but the acknowledgement of the outstanding message is ignored, and the wait goes on.
     /// </summary>
-    public StopAndWaitSenderAction HandleDatagram(Peer from, ReadOnlySpan<byte> datagram)
+    public StopAndWaitSenderAction HandleDatagram(PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
         if (
             from != _server
-            || Deadline == Instant.DistantFuture
+            || AckDeadline == Instant.DistantFuture
             || !StopAndWaitCodec.TryReadAck(datagram, out var ack)
             || ack.NextSequenceNumber != _sequenceNumber + 1
         )
@@ -112,32 +112,32 @@ internal sealed class StopAndWaitSender
 
         if (_isStartAcknowledged)
         {
-            AckedBytes += _datagramSize - _headerSize;
+            AckedBytes += _pendingDatagramSize - _headerSize;
             return PrepareNextMessage();
         }
 
-        return ack.BufferSize is { } bufferSize
+        return ack.ReceiverMaxDatagramSize is { } bufferSize
             ? HandleStartAck(bufferSize, ack.SupportsFastMode)
             : StopAndWaitSenderAction.Wait;
     }
 
-    /// <summary>The time has come to <see cref="Deadline"/>, or is somewhere before it.</summary>
+    /// <summary>The time has come to <see cref="AckDeadline"/>, or is somewhere before it.</summary>
     public StopAndWaitSenderAction Tick(Instant now)
     {
-        if (now < Deadline)
+        if (now < AckDeadline)
         {
             return StopAndWaitSenderAction.Wait;
         }
 
-        return _transmissionCount < MaxTransmissions
-            ? TransmitPendingDatagram(now)
+        return _transmissionCount < MaxTransmissionsPerMessage
+            ? ArmAckTimerAndRequestSend(now)
             : EndTransfer(StopAndWaitSenderAction.TimedOut);
     }
 
-    private StopAndWaitSenderAction TransmitPendingDatagram(Instant now)
+    private StopAndWaitSenderAction ArmAckTimerAndRequestSend(Instant now)
     {
         _transmissionCount++;
-        Deadline = now + AckTimeout;
+        AckDeadline = now + AckTimeout;
         return StopAndWaitSenderAction.Send;
     }
 
@@ -149,8 +149,8 @@ internal sealed class StopAndWaitSender
         }
 
         _isStartAcknowledged = true;
-        _datagramBuffer = new byte[Math.Max(MaxDataHeaderSize, Math.Min(bufferSize, MaxDatagramSize))];
-        _maxDatagramSize = (int)Math.Min(bufferSize, MaxDatagramSize);
+        _datagramBuffer = new byte[Math.Max(MaxDataHeaderSize, Math.Min(bufferSize, MaxUdpDatagramSize))];
+        _negotiatedMaxDatagramSize = (int)Math.Min(bufferSize, MaxUdpDatagramSize);
         return PrepareNextMessage();
     }
 
@@ -164,16 +164,16 @@ internal sealed class StopAndWaitSender
         _sequenceNumber++;
         _transmissionCount = 0;
         _headerSize = StopAndWaitCodec.WriteDataHeader(_datagramBuffer, _sequenceNumber);
-        _datagramSize = (int)Math.Min(_maxDatagramSize, _headerSize + _fileSize - AckedBytes);
-        Deadline = Instant.DistantFuture;
-        return _datagramSize > _headerSize
+        _pendingDatagramSize = (int)Math.Min(_negotiatedMaxDatagramSize, _headerSize + _fileSize - AckedBytes);
+        AckDeadline = Instant.DistantFuture;
+        return _pendingDatagramSize > _headerSize
             ? StopAndWaitSenderAction.ReadFile
             : EndTransfer(StopAndWaitSenderAction.ServerBufferTooSmall);
     }
 
     private StopAndWaitSenderAction EndTransfer(StopAndWaitSenderAction action)
     {
-        Deadline = Instant.DistantFuture;
+        AckDeadline = Instant.DistantFuture;
         return action;
     }
 }

@@ -3,16 +3,16 @@ using Ordo.Primitives;
 namespace Ordo.Transfer.Core.StopAndWait;
 
 /// <summary>One client's file at the receiver.</summary>
-internal sealed class StopAndWaitSession(long id, Peer peer, StopAndWaitStartMessage start)
+internal sealed class StopAndWaitSession(long id, PeerEndPoint peer, StopAndWaitStartMessage start)
 {
     public long Id { get; } = id;
 
-    public Peer Peer { get; } = peer;
+    public PeerEndPoint Peer { get; } = peer;
 
     public StopAndWaitStartMessage StartMessage { get; } = start;
 
     /// <summary>The number of the message that is waited for.</summary>
-    public long NextSequenceNumber { get; set; } = start.SequenceNumber + 1;
+    public long ExpectedSequenceNumber { get; set; } = start.SequenceNumber + 1;
 
     /// <summary>How many bytes are taken over.</summary>
     public long ReceivedBytes { get; set; }
@@ -22,10 +22,10 @@ internal sealed class StopAndWaitSession(long id, Peer peer, StopAndWaitStartMes
     public bool IsStartAcknowledged { get; set; }
 
     /// <summary>When it is removed unless something happens before.</summary>
-    public Instant Deadline { get; set; }
+    public Instant ExpiresAt { get; set; }
 
     /// <summary>When it is looked at: at its deadline, or before.</summary>
-    public Instant NextDeadlineCheckAt { get; set; }
+    public Instant NextExpiryCheckAt { get; set; }
 
     /// <summary>When its start came again though data had come; never again since the last data.</summary>
     public Instant DuplicateStartReceivedAt { get; set; } = Instant.DistantPast;
@@ -36,7 +36,7 @@ internal sealed class StopAndWaitSession(long id, Peer peer, StopAndWaitStartMes
     public long PreviousSessionFinalAckNumber { get; set; } = -1;
 
     /// <summary>Whether nothing but the start has come.</summary>
-    public bool IsHalfOpen => ReceivedBytes == 0 && NextSequenceNumber == StartMessage.SequenceNumber + 1;
+    public bool IsHalfOpen => ReceivedBytes == 0 && ExpectedSequenceNumber == StartMessage.SequenceNumber + 1;
 
     public bool HasReceivedAllBytes => ReceivedBytes == StartMessage.FileSize;
 }

@@ -15,7 +15,7 @@ namespace Ordo.Transfer.Core.Stream;
 internal sealed class BbrCongestionControl
 {
     /// <summary>2/ln 2: the least gain that doubles the rate each round (BBRHighGain).</summary>
-    private const double HighGain = 2.885;
+    private const double StartupGain = 2.885;
 
     /// <summary>Room for acknowledgements that come late or together (BBRCwndGain).</summary>
     private const double CwndGain = 2;
@@ -24,7 +24,7 @@ internal sealed class BbrCongestionControl
     private const int BandwidthFilterRounds = 10;
 
     /// <summary>The path is full when the rate has grown less than a quarter in this many rounds.</summary>
-    private const int FullBandwidthRounds = 3;
+    private const int FullPipeRoundsWithoutGrowth = 3;
 
     /// <summary>The smallest window, in packets (BBRMinPipeCwnd).</summary>
     private const int MinPipeCwndPackets = 4;
@@ -36,7 +36,7 @@ internal sealed class BbrCongestionControl
     private const int MaxSendQuantum = 64 * 1024;
 
     /// <summary>A little slower than measured, so that no queue grows (BBRPacingMarginPercent).</summary>
-    private const double PacingMargin = 0.99;
+    private const double PacingMarginFactor = 0.99;
 
     /// <summary>The largest part of lost packets for which the probing phase makes up.</summary>
     private const double MaxLossCompensation = 0.3;
@@ -50,15 +50,15 @@ internal sealed class BbrCongestionControl
     private readonly SeededRandom _random;
     private readonly int _maxDatagramSize;
     private BbrState _state = BbrState.Startup;
-    private double _pacingGain = HighGain;
-    private double _cwndGain = HighGain;
+    private double _pacingGain = StartupGain;
+    private double _cwndGain = StartupGain;
     private long _roundCount;
     private long _nextRoundDeliveredBytes;
     private bool _isRoundStart;
-    private double _fullBandwidth;
+    private double _bandwidthGrowthBaseline;
     private int _roundsWithoutBandwidthGrowth;
-    private int _cycleIndex;
-    private Instant _cycleStartedAt;
+    private int _gainCyclePhaseIndex;
+    private Instant _gainCyclePhaseStartedAt;
     private Instant _minRttMeasuredAt;
     private Instant _probeRttDoneAt = Instant.DistantFuture;
     private Instant _ackEpochStart;
@@ -91,7 +91,7 @@ internal sealed class BbrCongestionControl
     /// In bytes per microsecond, at first no less than the initial window in a round trip; 0 while nothing is known.
     /// </summary>
     public double PacingRate =>
-        PacingMargin
+        PacingMarginFactor
         * _pacingGain
         * (
             _state == BbrState.Startup && MinRttUs > 0
@@ -106,7 +106,7 @@ internal sealed class BbrCongestionControl
     public long MinRttUs { get; private set; }
 
     /// <summary>How many bytes may leave at once: what takes a millisecond.</summary>
-    public int SendQuantum =>
+    public int SendQuantumBytes =>
         (int)
             Math.Clamp(
                 _bandwidthFilter.Max * 1000,
@@ -122,11 +122,11 @@ internal sealed class BbrCongestionControl
             _bandwidthFilter.Add(_roundCount, sample.DeliveryRate);
         }
 
-        UpdateAckAggregation(sample.AckedBytes, now);
+        UpdateAckAggregation(sample.NewlyAckedBytes, now);
         UpdateLossCounters(sample);
         UpdateState(sample, bytesInFlight, now);
         UpdateMinRtt(sample.RttUs, bytesInFlight, now);
-        SetCwnd(sample);
+        UpdateCongestionWindow(sample);
     }
 
     private void UpdateRound(in RateSample sample)
@@ -134,7 +134,7 @@ internal sealed class BbrCongestionControl
         _isRoundStart = sample.PriorDeliveredBytes >= _nextRoundDeliveredBytes;
         if (_isRoundStart)
         {
-            _nextRoundDeliveredBytes = sample.DeliveredBytes;
+            _nextRoundDeliveredBytes = sample.TotalDeliveredBytes;
             _roundCount++;
         }
     }
@@ -162,7 +162,7 @@ internal sealed class BbrCongestionControl
         if (_state == BbrState.ProbeBandwidth && _pacingGain <= 1)
         {
             _cruisePhaseLostBytes += sample.LostBytes;
-            _cruisePhaseAckedBytes += sample.AckedBytes;
+            _cruisePhaseAckedBytes += sample.NewlyAckedBytes;
         }
     }
 
@@ -171,13 +171,13 @@ internal sealed class BbrCongestionControl
         switch (_state)
         {
             case BbrState.Startup when CheckFullPipe(sample):
-                EnterState(BbrState.Drain, 1 / HighGain, HighGain);
+                EnterState(BbrState.Drain, 1 / StartupGain, StartupGain);
                 break;
             case BbrState.Drain when bytesInFlight <= ComputeBdp(1):
                 EnterProbeBandwidth(now);
                 break;
             case BbrState.ProbeBandwidth when ShouldAdvanceCyclePhase(sample.LostBytes > 0, bytesInFlight, now):
-                StartCyclePhase((_cycleIndex + 1) % PacingGainCycle.Length, now);
+                StartCyclePhase((_gainCyclePhaseIndex + 1) % PacingGainCycle.Length, now);
                 break;
         }
     }
@@ -189,18 +189,18 @@ internal sealed class BbrCongestionControl
             return false;
         }
 
-        if (_bandwidthFilter.Max >= _fullBandwidth * 1.25)
+        if (_bandwidthFilter.Max >= _bandwidthGrowthBaseline * 1.25)
         {
-            (_fullBandwidth, _roundsWithoutBandwidthGrowth) = (_bandwidthFilter.Max, 0);
+            (_bandwidthGrowthBaseline, _roundsWithoutBandwidthGrowth) = (_bandwidthFilter.Max, 0);
             return false;
         }
 
-        return ++_roundsWithoutBandwidthGrowth >= FullBandwidthRounds;
+        return ++_roundsWithoutBandwidthGrowth >= FullPipeRoundsWithoutGrowth;
     }
 
     private bool ShouldAdvanceCyclePhase(bool hasLoss, long bytesInFlight, Instant now)
     {
-        var isFullLength = now.Microseconds - _cycleStartedAt.Microseconds > MinRttUs;
+        var isFullLength = now.Microseconds - _gainCyclePhaseStartedAt.Microseconds > MinRttUs;
         return _pacingGain switch
         {
             > 1 => isFullLength && (hasLoss || bytesInFlight >= ComputeBdp(_pacingGain)),
@@ -219,7 +219,7 @@ internal sealed class BbrCongestionControl
 
     private void StartCyclePhase(int cycleIndex, Instant now)
     {
-        (_cycleIndex, _cycleStartedAt) = (cycleIndex, now);
+        (_gainCyclePhaseIndex, _gainCyclePhaseStartedAt) = (cycleIndex, now);
         _pacingGain = PacingGainCycle[cycleIndex];
         if (_pacingGain > 1)
         {
@@ -263,23 +263,23 @@ internal sealed class BbrCongestionControl
         }
     }
 
-    private void SetCwnd(in RateSample sample)
+    private void UpdateCongestionWindow(in RateSample sample)
     {
         var target = (long)(
             _state == BbrState.ProbeRtt
                 ? ProbeRttCwnd
-                : ComputeBdp(_cwndGain) + (3 * SendQuantum) + _extraAckedFilter.Max
+                : ComputeBdp(_cwndGain) + (3 * SendQuantumBytes) + _extraAckedFilter.Max
         );
         if (_state is BbrState.Startup or BbrState.Drain)
         {
             CongestionWindow =
-                CongestionWindow < target || sample.DeliveredBytes < InitialCwndPackets * _maxDatagramSize
-                    ? CongestionWindow + sample.AckedBytes
+                CongestionWindow < target || sample.TotalDeliveredBytes < InitialCwndPackets * _maxDatagramSize
+                    ? CongestionWindow + sample.NewlyAckedBytes
                     : CongestionWindow;
         }
         else
         {
-            CongestionWindow = Math.Min(CongestionWindow + sample.AckedBytes, target);
+            CongestionWindow = Math.Min(CongestionWindow + sample.NewlyAckedBytes, target);
         }
 
         CongestionWindow = Math.Max(CongestionWindow, MinPipeCwndPackets * _maxDatagramSize);

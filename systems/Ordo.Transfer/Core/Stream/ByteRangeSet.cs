@@ -5,7 +5,7 @@ internal sealed class ByteRangeSet
 {
     private readonly List<(long Start, long End)> _ranges = [];
 
-    public int Count => _ranges.Count;
+    public int RangeCount => _ranges.Count;
 
     /// <summary>Adds a range.</summary>
     /// <returns>Whether any of it is new.</returns>

@@ -8,7 +8,7 @@ namespace Ordo.Transfer.Core.Stream;
 /// </param>
 /// <param name="IsAppLimited">Whether the sender had too little to send then, so that the path may carry more.</param>
 /// <param name="PriorDeliveredBytes">The bytes that had been delivered when that packet was sent.</param>
-/// <param name="AckedBytes">The bytes this acknowledgement adds.</param>
+/// <param name="NewlyAckedBytes">The bytes this acknowledgement adds.</param>
 /// <param name="LostBytes">The bytes found to be lost with it.</param>
 /// <param name="RttUs">
 /// The shortest round trip among the packets it acknowledges, in microseconds; 0 when there is none.
@@ -17,8 +17,8 @@ internal readonly record struct RateSample(
     double DeliveryRate,
     bool IsAppLimited,
     long PriorDeliveredBytes,
-    long DeliveredBytes,
-    long AckedBytes,
+    long TotalDeliveredBytes,
+    long NewlyAckedBytes,
     long LostBytes,
     long RttUs
 );
@@ -33,7 +33,7 @@ internal sealed class DeliveryRateEstimator
     private long _deliveredBytes;
     private long _appLimitedUntilDeliveredBytes;
     private Instant _lastDeliveryAt;
-    private Instant _firstSentAt;
+    private Instant _sampleIntervalStartedAt;
     private SentPacket _newestAckedPacket;
     private long _sampleAckedBytes;
     private long _sampleMinRttUs;
@@ -44,7 +44,7 @@ internal sealed class DeliveryRateEstimator
     {
         if (bytesInFlight == 0)
         {
-            (_firstSentAt, _lastDeliveryAt) = (now, now);
+            (_sampleIntervalStartedAt, _lastDeliveryAt) = (now, now);
         }
 
         return new SentPacket(
@@ -53,7 +53,7 @@ internal sealed class DeliveryRateEstimator
             now,
             _deliveredBytes,
             _lastDeliveryAt,
-            _firstSentAt,
+            _sampleIntervalStartedAt,
             _appLimitedUntilDeliveredBytes > _deliveredBytes
         );
     }
@@ -74,8 +74,8 @@ internal sealed class DeliveryRateEstimator
 
         var rttUs = Math.Max(1, now.Microseconds - packet.SentAt.Microseconds);
         _sampleMinRttUs = _sampleMinRttUs == 0 ? rttUs : Math.Min(_sampleMinRttUs, rttUs);
-        _sampleAckedBytes += packet.Size;
-        _deliveredBytes += packet.Size;
+        _sampleAckedBytes += packet.PayloadSize;
+        _deliveredBytes += packet.PayloadSize;
     }
 
     /// <summary>Ends the sample of one acknowledgement.</summary>
@@ -90,14 +90,14 @@ internal sealed class DeliveryRateEstimator
                 IsAppLimited: true,
                 PriorDeliveredBytes: -1,
                 _deliveredBytes,
-                AckedBytes: 0,
+                NewlyAckedBytes: 0,
                 lostBytes,
                 RttUs: 0
             );
         }
 
         _lastDeliveryAt = now;
-        _firstSentAt = _newestAckedPacket.SentAt;
+        _sampleIntervalStartedAt = _newestAckedPacket.SentAt;
         var interval =
             Math.Max(
                 (_newestAckedPacket.SentAt - _newestAckedPacket.SampleIntervalStartedAt).Ticks,

@@ -7,7 +7,7 @@ internal sealed class RttEstimator
     private const long InitialRttUs = 333_000;
 
     /// <summary>The shortest wait for an answer: the other side's thread, and the timers of the system.</summary>
-    private const long GranularityUs = 2_000;
+    private const long TimerGranularityUs = 2_000;
 
     private long _rttVarUs = InitialRttUs / 2;
     private bool _hasSample;
@@ -18,7 +18,7 @@ internal sealed class RttEstimator
     public long LatestRttUs { get; private set; } = InitialRttUs;
 
     /// <summary>After this long without an answer something is sent again.</summary>
-    public long ProbeTimeoutUs => SmoothedRttUs + Math.Max(4 * _rttVarUs, GranularityUs);
+    public long ProbeTimeoutUs => SmoothedRttUs + Math.Max(4 * _rttVarUs, TimerGranularityUs);
 
     public void AddSample(long rttUs)
     {

@@ -17,7 +17,7 @@ internal sealed class StreamReceiver
     /// <summary>
     /// Gaps of the stream that are remembered: each lost packet makes one, and no more packets are on the way.
     /// </summary>
-    private const int MaxGaps = PacketNumberSet.Capacity;
+    private const int MaxOutOfOrderRanges = PacketNumberSet.Capacity;
 
     /// <summary>
     /// The bits and replies of one acknowledgement: with the rest, 1 232 bytes pass every link (RFC 8200, §5).
@@ -25,7 +25,7 @@ internal sealed class StreamReceiver
     private const int MaxAckBodySize = 1_100;
 
     /// <summary>Replies go out together as long as they leave room for bits.</summary>
-    private const int MaxReplyBytes = 600;
+    private const int MaxReplyBytesPerAck = 600;
 
     /// <summary>The longest wait of an acknowledgement for more packets.</summary>
     private static readonly TimeSpan MaxAckDelay = TimeSpan.FromMicroseconds(500);
@@ -39,9 +39,9 @@ internal sealed class StreamReceiver
     private readonly byte[] _ackBitmap = new byte[PacketNumberSet.Capacity / 8];
     private readonly long _receiveWindow;
     private long _largestReceivedPacketNumber = -1;
-    private Instant _largestReceivedAt;
+    private Instant _largestPacketReceivedAt;
     private long _leastUnackedPacketNumber;
-    private long _firstReplyIndex;
+    private long _firstUnackedReplyIndex;
     private long _advertisedFlowControlLimit;
     private int _packetsSinceAck;
     private Instant _ackDueAt = Instant.DistantFuture;
@@ -61,13 +61,13 @@ internal sealed class StreamReceiver
     /// <summary>When the sender was last heard of.</summary>
     public Instant LastReceivedAt { get; private set; }
 
-    public long AckedReplyCount => _firstReplyIndex;
+    public long AckedReplyCount => _firstUnackedReplyIndex;
 
     /// <summary>Whether the sender has taken all replies.</summary>
     public bool AreAllRepliesAcked => _unackedReplies.Count == 0;
 
     /// <summary>When an acknowledgement is due, if nothing else happens before.</summary>
-    public Instant Deadline => Instant.Min(_ackDueAt, _replyRetransmitAt);
+    public Instant NextAckAt => Instant.Min(_ackDueAt, _replyRetransmitAt);
 
     /// <summary>Takes in a packet.</summary>
     /// <param name="duplicateBytes">
@@ -88,13 +88,18 @@ internal sealed class StreamReceiver
         }
 
         var isNew = size > 0 && frame.StreamOffset + size > ContiguousOffset && TryAddRange(frame.StreamOffset, size);
-        if (size > 0 && !isNew && frame.StreamOffset + size > ContiguousOffset && _outOfOrderRanges.Count >= MaxGaps)
+        if (
+            size > 0
+            && !isNew
+            && frame.StreamOffset + size > ContiguousOffset
+            && _outOfOrderRanges.RangeCount >= MaxOutOfOrderRanges
+        )
         {
             return false;
         }
 
         LastReceivedAt = now;
-        RecordPacket(number, frame, now);
+        RecordPacketAndScheduleAck(number, frame, now);
         return isNew;
     }
 
@@ -118,7 +123,7 @@ internal sealed class StreamReceiver
     /// <summary>The acknowledgement to send now, if one is due.</summary>
     public bool TryWriteAck(Instant now, ByteWriter writer)
     {
-        if (now < Deadline)
+        if (now < NextAckAt)
         {
             return false;
         }
@@ -145,12 +150,13 @@ internal sealed class StreamReceiver
         new AckFrame
         {
             LargestAckedPacketNumber = Math.Max(_largestReceivedPacketNumber, 0),
-            AckDelayUs = _largestReceivedPacketNumber < 0 ? 0 : now.Microseconds - _largestReceivedAt.Microseconds,
+            AckDelayUs =
+                _largestReceivedPacketNumber < 0 ? 0 : now.Microseconds - _largestPacketReceivedAt.Microseconds,
             ContiguousOffset = ContiguousOffset,
             FlowControlLimit = _advertisedFlowControlLimit,
             BitmapFirstPacketNumber = first,
             ReceivedBitmap = _ackBitmap.AsSpan(0, wordCount * sizeof(ulong)),
-            FirstReplyIndex = _firstReplyIndex,
+            FirstReplyIndex = _firstUnackedReplyIndex,
             EncodedReplies = replies,
         }.Write(writer);
         (_packetsSinceAck, _ackDueAt) = (0, Instant.DistantFuture);
@@ -166,10 +172,10 @@ internal sealed class StreamReceiver
             return true;
         }
 
-        return _outOfOrderRanges.Count < MaxGaps && _outOfOrderRanges.Add(offset, offset + size);
+        return _outOfOrderRanges.RangeCount < MaxOutOfOrderRanges && _outOfOrderRanges.Add(offset, offset + size);
     }
 
-    private void RecordPacket(long number, in DataFrame frame, Instant now)
+    private void RecordPacketAndScheduleAck(long number, in DataFrame frame, Instant now)
     {
         var leastUnacked = Math.Max(_leastUnackedPacketNumber, frame.LeastUnackedPacketNumber);
         _receivedPackets.RemoveRange(
@@ -180,7 +186,7 @@ internal sealed class StreamReceiver
         var isInOrder = number == _largestReceivedPacketNumber + 1;
         if (number > _largestReceivedPacketNumber)
         {
-            (_largestReceivedPacketNumber, _largestReceivedAt) = (number, now);
+            (_largestReceivedPacketNumber, _largestPacketReceivedAt) = (number, now);
         }
 
         if (number >= _leastUnackedPacketNumber)
@@ -188,7 +194,7 @@ internal sealed class StreamReceiver
             _receivedPackets.Add(number);
         }
 
-        for (; _firstReplyIndex < frame.AckedReplyCount && _unackedReplies.Count > 0; _firstReplyIndex++)
+        for (; _firstUnackedReplyIndex < frame.AckedReplyCount && _unackedReplies.Count > 0; _firstUnackedReplyIndex++)
         {
             _unackedReplies.Dequeue();
         }
@@ -203,7 +209,7 @@ internal sealed class StreamReceiver
         var writer = new ByteWriter();
         foreach (var reply in _unackedReplies)
         {
-            if (writer.Length > 0 && writer.Length + reply.Length > MaxReplyBytes)
+            if (writer.Length > 0 && writer.Length + reply.Length > MaxReplyBytesPerAck)
             {
                 break;
             }

@@ -7,14 +7,14 @@ namespace Ordo.Transfer.Core.Stream;
 /// <summary>
 /// A packet that was sent, and what had been delivered then (draft-cheng-iccrg-delivery-rate-estimation, §3.1).
 /// </summary>
-/// <param name="Offset">The place of its piece in the stream.</param>
-/// <param name="Size">The bytes of the piece; 0 for a packet without.</param>
+/// <param name="StreamOffset">The place of its piece in the stream.</param>
+/// <param name="PayloadSize">The bytes of the piece; 0 for a packet without.</param>
 /// <param name="LastDeliveryAt">When the last of them was acknowledged.</param>
 /// <param name="SampleIntervalStartedAt">When the newest packet that had been acknowledged by then was sent.</param>
 /// <param name="IsAppLimited">Whether the sender had too little to send then.</param>
 internal readonly record struct SentPacket(
-    long Offset,
-    int Size,
+    long StreamOffset,
+    int PayloadSize,
     Instant SentAt,
     long DeliveredBytesAtSend,
     Instant LastDeliveryAt,
@@ -25,13 +25,13 @@ internal readonly record struct SentPacket(
 /// <summary>A packet to be sent now.</summary>
 /// <param name="PacketNumber">Its number, which no other packet has: what is sent again is a new packet.</param>
 /// <param name="LeastUnackedPacketNumber">The receiver may forget packets below this number.</param>
-/// <param name="Offset">The place of its piece in the stream.</param>
+/// <param name="StreamOffset">The place of its piece in the stream.</param>
 /// <param name="AckImmediately">Whether the receiver is to answer at once.</param>
 internal readonly record struct OutgoingPacket(
     long PacketNumber,
     long LeastUnackedPacketNumber,
-    long Offset,
-    int Size,
+    long StreamOffset,
+    int PayloadSize,
     bool AckImmediately
 );
 
@@ -49,7 +49,7 @@ internal sealed class StreamSender
     private const int MaxTrackedLostPackets = 2048;
 
     /// <summary>Each unanswered probe doubles the wait for the next, this often at most.</summary>
-    private const int MaxPtoCount = 5;
+    private const int MaxProbeBackoffExponent = 5;
 
     private static readonly TimeSpan MaxProbeTimeout = TimeSpan.FromSeconds(2);
 
@@ -76,18 +76,18 @@ internal sealed class StreamSender
     private long _firstInFlightPacketNumber;
     private long _largestAckedPacketNumber = -1;
     private long _bytesInFlight;
-    private long _lostBytes;
-    private long _sendOffset;
-    private long _writeOffset;
+    private long _lostBytesSinceLastSample;
+    private long _nextUnsentOffset;
+    private long _bufferedEndOffset;
     private long _flowControlLimit;
     private long _reorderWindowUs;
     private int _pendingProbeCount;
-    private int _ptoCount;
+    private int _consecutiveProbeTimeouts;
     private bool _isPingPending;
     private Instant _nextSendAt = Instant.DistantPast;
     private Instant _lossDetectionAt = Instant.DistantFuture;
     private Instant _probeTimeoutAt = Instant.DistantFuture;
-    private Instant _pingAt;
+    private Instant _nextPingAt;
 
     /// <summary>Begins a stream at offset 0.</summary>
     /// <param name="maxPayloadSize">How many bytes of the stream a datagram takes.</param>
@@ -96,19 +96,19 @@ internal sealed class StreamSender
     {
         (_maxPayloadSize, _flowControlLimit) = (maxPayloadSize, maxData);
         _congestionControl = new BbrCongestionControl(maxPayloadSize, random);
-        (_pingAt, LastReceivedAt) = (now + PingInterval, now);
+        (_nextPingAt, LastAckReceivedAt) = (now + PingInterval, now);
     }
 
     /// <summary>The other side has the stream up to here, without a gap.</summary>
-    public long ContiguousOffset { get; private set; }
+    public long AckedContiguousOffset { get; private set; }
 
     /// <summary>When the other side was last heard of.</summary>
-    public Instant LastReceivedAt { get; private set; }
+    public Instant LastAckReceivedAt { get; private set; }
 
     /// <summary>How many bytes were sent again.</summary>
     public long RetransmittedBytes { get; private set; }
 
-    public long PacketsSent => _nextPacketNumber;
+    public long SentPacketCount => _nextPacketNumber;
 
     /// <summary>The smoothed round trip, in microseconds.</summary>
     public long SmoothedRttUs => _rttEstimator.SmoothedRttUs;
@@ -121,7 +121,7 @@ internal sealed class StreamSender
     /// <summary>
     /// When <see cref="Tick"/> or <see cref="TryGetNextPacket"/> has something to do, if nothing else happens before.
     /// </summary>
-    public Instant Deadline
+    public Instant NextTimerOrSendAt
     {
         get
         {
@@ -138,13 +138,14 @@ internal sealed class StreamSender
     private Instant ProbeOrPingDeadline =>
         _bytesInFlight > 0 ? _probeTimeoutAt
         : HasDataToSend && HasFreePacketNumber ? Instant.DistantFuture
-        : _pingAt;
+        : _nextPingAt;
 
     private bool HasFreePacketNumber => _nextPacketNumber - _leastUnackedPacketNumber < PacketNumberSet.UsableCapacity;
 
-    private bool HasDataToSend => _retransmitQueue.Count > 0 || _sendOffset < Math.Min(_writeOffset, _flowControlLimit);
+    private bool HasDataToSend =>
+        _retransmitQueue.Count > 0 || _nextUnsentOffset < Math.Min(_bufferedEndOffset, _flowControlLimit);
 
-    public void SetWriteOffset(long end) => _writeOffset = end;
+    public void SetBufferedEndOffset(long end) => _bufferedEndOffset = end;
 
     /// <summary>Has a packet leave even without a piece of the stream, to tell which replies were taken.</summary>
     public void RequestPing() => _isPingPending = true;
@@ -153,13 +154,13 @@ internal sealed class StreamSender
     /// <returns>False when it speaks of what was never sent, so that it is none.</returns>
     public bool OnAckReceived(in AckFrame ack, Instant now)
     {
-        if (ack.LargestAckedPacketNumber >= _nextPacketNumber || ack.ContiguousOffset > _sendOffset)
+        if (ack.LargestAckedPacketNumber >= _nextPacketNumber || ack.ContiguousOffset > _nextUnsentOffset)
         {
             return false;
         }
 
-        LastReceivedAt = now;
-        ContiguousOffset = Math.Max(ContiguousOffset, ack.ContiguousOffset);
+        LastAckReceivedAt = now;
+        AckedContiguousOffset = Math.Max(AckedContiguousOffset, ack.ContiguousOffset);
         _flowControlLimit = Math.Max(_flowControlLimit, ack.FlowControlLimit);
         var previousLargestAcked = _largestAckedPacketNumber;
         DetectAndRemoveAckedPackets(ack, now);
@@ -172,11 +173,15 @@ internal sealed class StreamSender
         }
 
         DetectLostPackets(now);
-        var sample = _deliveryRateEstimator.GenerateRateSample(_lostBytes, _congestionControl.MinRttUs, now);
-        if (sample.AckedBytes > 0)
+        var sample = _deliveryRateEstimator.GenerateRateSample(
+            _lostBytesSinceLastSample,
+            _congestionControl.MinRttUs,
+            now
+        );
+        if (sample.NewlyAckedBytes > 0)
         {
             _congestionControl.OnAck(sample, _bytesInFlight, now);
-            (_ptoCount, _pendingProbeCount, _lostBytes) = (0, 0, 0);
+            (_consecutiveProbeTimeouts, _pendingProbeCount, _lostBytesSinceLastSample) = (0, 0, 0);
             SetProbeTimer(now);
         }
 
@@ -200,7 +205,7 @@ internal sealed class StreamSender
         if (_bytesInFlight > 0)
         {
             _pendingProbeCount = 2;
-            _ptoCount = Math.Min(_ptoCount + 1, MaxPtoCount);
+            _consecutiveProbeTimeouts = Math.Min(_consecutiveProbeTimeouts + 1, MaxProbeBackoffExponent);
             SetProbeTimer(now);
         }
         else
@@ -226,13 +231,13 @@ internal sealed class StreamSender
         if (_pendingProbeCount > 0)
         {
             _pendingProbeCount--;
-            RetransmitOldest();
-            return RegisterOutgoingPacket(NextRangeToSend(), now, out packet);
+            QueueOldestPacketForRetransmit();
+            return RegisterOutgoingPacket(TakeNextRangeToSend(), now, out packet);
         }
 
         if (_isPingPending && !HasDataToSend)
         {
-            return RegisterOutgoingPacket((_sendOffset, 0), now, out packet);
+            return RegisterOutgoingPacket((_nextUnsentOffset, 0), now, out packet);
         }
 
         if (!HasDataToSend)
@@ -243,28 +248,29 @@ internal sealed class StreamSender
 
         return _nextSendAt <= now
             && FitsInCongestionWindow(_maxPayloadSize)
-            && RegisterOutgoingPacket(NextRangeToSend(), now, out packet);
+            && RegisterOutgoingPacket(TakeNextRangeToSend(), now, out packet);
     }
 
     private bool FitsInCongestionWindow(int size) => _bytesInFlight + size <= _congestionControl.CongestionWindow;
 
     /// <summary>What leaves next: first what leaves again. Nothing of the stream when there is none.</summary>
-    private (long Offset, int Size) NextRangeToSend()
+    private (long Offset, int Size) TakeNextRangeToSend()
     {
         while (_retransmitQueue.TryDequeue(out var lostRange))
         {
-            if (lostRange.Offset + lostRange.Size > ContiguousOffset)
+            if (lostRange.Offset + lostRange.Size > AckedContiguousOffset)
             {
-                var from = Math.Max(lostRange.Offset, ContiguousOffset);
+                var from = Math.Max(lostRange.Offset, AckedContiguousOffset);
                 var remaining = (int)(lostRange.Offset + lostRange.Size - from);
                 RetransmittedBytes += remaining;
                 return (from, remaining);
             }
         }
 
-        var size = (int)Math.Clamp(Math.Min(_writeOffset, _flowControlLimit) - _sendOffset, 0, _maxPayloadSize);
-        _sendOffset += size;
-        return (_sendOffset - size, size);
+        var size = (int)
+            Math.Clamp(Math.Min(_bufferedEndOffset, _flowControlLimit) - _nextUnsentOffset, 0, _maxPayloadSize);
+        _nextUnsentOffset += size;
+        return (_nextUnsentOffset - size, size);
     }
 
     private bool RegisterOutgoingPacket((long Offset, int Size) range, Instant now, out OutgoingPacket packet)
@@ -285,7 +291,7 @@ internal sealed class StreamSender
         _unackedPackets.Add(number);
         _inFlightPackets.Add(number);
         _bytesInFlight += range.Size;
-        _pingAt = now + PingInterval;
+        _nextPingAt = now + PingInterval;
         UpdateNextSendTime(range.Size, now);
         packet = new OutgoingPacket(
             number,
@@ -309,7 +315,11 @@ internal sealed class StreamSender
 
     private void SetProbeTimer(Instant now) =>
         _probeTimeoutAt =
-            now + Min(TimeSpan.FromMicroseconds(_rttEstimator.ProbeTimeoutUs << _ptoCount), MaxProbeTimeout);
+            now
+            + Min(
+                TimeSpan.FromMicroseconds(_rttEstimator.ProbeTimeoutUs << _consecutiveProbeTimeouts),
+                MaxProbeTimeout
+            );
 
     private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
@@ -341,7 +351,7 @@ internal sealed class StreamSender
         if (_inFlightPackets.Contains(number))
         {
             _inFlightPackets.Remove(number);
-            _bytesInFlight -= packet.Size;
+            _bytesInFlight -= packet.PayloadSize;
         }
         else
         {
@@ -391,18 +401,18 @@ internal sealed class StreamSender
     {
         var packet = _sentPackets[number % PacketNumberSet.Capacity];
         _inFlightPackets.Remove(number);
-        _bytesInFlight -= packet.Size;
-        _lostBytes += packet.Size;
-        if (packet.Size > 0)
+        _bytesInFlight -= packet.PayloadSize;
+        _lostBytesSinceLastSample += packet.PayloadSize;
+        if (packet.PayloadSize > 0)
         {
-            _retransmitQueue.Enqueue((packet.Offset, packet.Size));
+            _retransmitQueue.Enqueue((packet.StreamOffset, packet.PayloadSize));
         }
     }
 
     /// <summary>
     /// Nothing was heard for long: the oldest piece leaves again, and its answer tells of all others.
     /// </summary>
-    private void RetransmitOldest()
+    private void QueueOldestPacketForRetransmit()
     {
         var oldest = _inFlightPackets.FindFirst(_firstInFlightPacketNumber, _nextPacketNumber);
         if (_retransmitQueue.Count == 0 && oldest < _nextPacketNumber)

@@ -5,7 +5,7 @@ namespace Ordo.Transfer.Core.Stream;
 internal sealed class WindowedMaxFilter(int rounds)
 {
     private readonly double[] _maxByRound = new double[rounds];
-    private long _round;
+    private long _currentRound;
 
     /// <summary>The largest of the values; 0 when there are none.</summary>
     public double Max { get; private set; }
@@ -13,9 +13,9 @@ internal sealed class WindowedMaxFilter(int rounds)
     /// <summary>Adds a value of a round, which is not before that of any earlier call.</summary>
     public void Add(long round, double value)
     {
-        if (round != _round)
+        if (round != _currentRound)
         {
-            AdvanceTo(round);
+            AdvanceToRound(round);
         }
 
         ref var roundMax = ref _maxByRound[round % _maxByRound.Length];
@@ -24,10 +24,10 @@ internal sealed class WindowedMaxFilter(int rounds)
     }
 
     /// <summary>Empties the places of the rounds since the last value.</summary>
-    private void AdvanceTo(long round)
+    private void AdvanceToRound(long round)
     {
         for (
-            var elapsedRound = Math.Max(_round + 1, round - _maxByRound.Length + 1);
+            var elapsedRound = Math.Max(_currentRound + 1, round - _maxByRound.Length + 1);
             elapsedRound <= round;
             elapsedRound++
         )
@@ -35,7 +35,7 @@ internal sealed class WindowedMaxFilter(int rounds)
             _maxByRound[elapsedRound % _maxByRound.Length] = 0;
         }
 
-        _round = round;
+        _currentRound = round;
         Max = 0;
         foreach (var roundMax in _maxByRound)
         {

@@ -52,11 +52,11 @@ internal ref struct AckFrame
             FlowControlLimit = (long)reader.ReadVarUInt64(),
             BitmapFirstPacketNumber = (long)reader.ReadVarUInt64(),
             ReceivedBitmap = reader.ReadBytes(
-                reader.ReadBoundedInt32(PacketNumberSet.Capacity / PacketNumberSet.BitsPerWord) * sizeof(ulong)
+                reader.ReadBoundedVarInt32(PacketNumberSet.Capacity / PacketNumberSet.BitsPerWord) * sizeof(ulong)
             ),
             FirstReplyIndex = (long)reader.ReadVarUInt64(),
         };
-        frame.EncodedReplies = reader.ReadBytes(reader.Remaining);
+        frame.EncodedReplies = reader.ReadBytes(reader.RemainingBytes);
         return !reader.HasFailed && frame.IsValid;
     }
 

@@ -31,7 +31,7 @@ internal readonly record struct DataFrame(
             ackImmediately,
             (long)reader.ReadVarUInt64()
         );
-        data = reader.ReadBytes(reader.Remaining);
+        data = reader.ReadBytes(reader.RemainingBytes);
         return !reader.HasFailed
             && frame.LeastUnackedPacketNumber >= 0
             && frame.AckedReplyCount >= 0
@@ -40,7 +40,7 @@ internal readonly record struct DataFrame(
     }
 
     /// <summary>Writes the head; the piece goes behind it.</summary>
-    public void Write(ByteWriter writer)
+    public void WriteHeader(ByteWriter writer)
     {
         writer.WriteBool(AckImmediately);
         writer.WriteVarUInt64((ulong)LeastUnackedPacketNumber);

@@ -37,7 +37,7 @@ internal enum DatagramKind : byte
 internal readonly record struct DatagramHeader(DatagramKind Kind, ulong SessionId, ulong PacketNumber)
 {
     /// <summary>The bytes of the head.</summary>
-    public const int Size = 21;
+    public const int EncodedSize = 21;
 
     private const int CrcOffset = 1;
     private const int SessionIdOffset = 5;
@@ -53,7 +53,7 @@ internal readonly record struct DatagramHeader(DatagramKind Kind, ulong SessionI
     {
         header = default;
         if (
-            datagram.Length < Size
+            datagram.Length < EncodedSize
             || !IsFastMode(datagram)
             || BinaryPrimitives.ReadUInt32LittleEndian(datagram[CrcOffset..]) != ComputeCrc(datagram)
         )

@@ -13,26 +13,29 @@ internal readonly record struct HandshakeRequest(Nonce Nonce, bool IsEncrypted)
     public const byte ProtocolVersion = 3;
 
     /// <summary>Shorter ones get no answer, so that nobody gets more bytes than were sent in his name.</summary>
-    public const int MinSize = 512;
+    public const int MinDatagramSize = 512;
 
     /// <summary>Where the body begins.</summary>
-    public const int BodyOffset = DatagramHeader.Size + Nonce.Size + 1;
+    public const int BodyOffset = DatagramHeader.EncodedSize + Nonce.Size + 1;
 
     public static bool TryRead(ReadOnlySpan<byte> datagram, out HandshakeRequest handshake)
     {
         handshake = default;
-        if (datagram.Length < MinSize || datagram[BodyOffset - 1] > 1)
+        if (datagram.Length < MinDatagramSize || datagram[BodyOffset - 1] > 1)
         {
             return false;
         }
 
-        handshake = new HandshakeRequest(Nonce.Read(datagram[DatagramHeader.Size..]), datagram[BodyOffset - 1] == 1);
+        handshake = new HandshakeRequest(
+            Nonce.Read(datagram[DatagramHeader.EncodedSize..]),
+            datagram[BodyOffset - 1] == 1
+        );
         return true;
     }
 
     public void Write(Span<byte> datagram)
     {
-        Nonce.Write(datagram[DatagramHeader.Size..]);
+        Nonce.Write(datagram[DatagramHeader.EncodedSize..]);
         datagram[BodyOffset - 1] = IsEncrypted ? (byte)1 : (byte)0;
     }
 }

@@ -8,14 +8,14 @@ namespace Ordo.Transfer.Core.Wire;
 internal readonly record struct HandshakeResponse(int AcceptedDatagramSize, long ReceiveWindow)
 {
     /// <summary>Where the body begins.</summary>
-    public const int BodyOffset = DatagramHeader.Size + (2 * Nonce.Size);
+    public const int BodyOffset = DatagramHeader.EncodedSize + (2 * Nonce.Size);
 
     public static bool TryRead(ReadOnlySpan<byte> body, out HandshakeResponse response)
     {
         var reader = new ByteReader(body);
-        response = new HandshakeResponse(reader.ReadBoundedInt32(ushort.MaxValue), (long)reader.ReadVarUInt64());
+        response = new HandshakeResponse(reader.ReadBoundedVarInt32(ushort.MaxValue), (long)reader.ReadVarUInt64());
         return reader.IsFullyConsumed
-            && response is { AcceptedDatagramSize: >= HandshakeRequest.MinSize, ReceiveWindow: > 0 };
+            && response is { AcceptedDatagramSize: >= HandshakeRequest.MinDatagramSize, ReceiveWindow: > 0 };
     }
 
     public void Write(ByteWriter writer)

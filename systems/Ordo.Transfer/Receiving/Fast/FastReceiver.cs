@@ -18,53 +18,53 @@ internal sealed class FastReceiver : IDisposable
     /// <summary>A sender that is there asks for news four times a second.</summary>
     private static readonly TimeSpan SupersededSessionTimeout = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan LingerTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FinishedSessionLingerTime = TimeSpan.FromSeconds(5);
 
     /// <summary>
     /// How often to look whether the threads of ended sessions have ended, too: their memory is free for others then.
     /// </summary>
     private static readonly TimeSpan ReapInterval = TimeSpan.FromMilliseconds(50);
 
-    private readonly UdpPort _udpPort;
+    private readonly UdpSocket _udpSocket;
     private readonly Inbox _inbox;
     private readonly IReceiverReporter _reporter;
     private readonly FastReceiverOptions _options;
     private readonly PartialFileLocks _partialFileLocks = new();
     private readonly HalfOpenSessions _halfOpenSessions = new();
-    private readonly Dictionary<ulong, FastReceiverSession> _sessions = [];
-    private readonly Dictionary<(Peer From, Nonce SenderNonce), FastReceiverSession> _sessionsByNonce = [];
+    private readonly Dictionary<ulong, FastReceiverSession> _establishedSessionsById = [];
+    private readonly Dictionary<(PeerEndPoint From, Nonce SenderNonce), FastReceiverSession> _sessionsByNonce = [];
     private readonly List<FastReceiverSession> _closingSessions = [];
-    private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
+    private readonly byte[] _decryptBuffer = new byte[UdpSocket.MaxDatagramSize];
     private Instant _nextReapAt = Instant.DistantFuture;
     private long _lastSessionOrdinal;
 
-    public FastReceiver(UdpPort port, Inbox inbox, IReceiverReporter reporter, FastReceiverOptions options) =>
-        (_udpPort, _inbox, _reporter, _options, AvailableMemory) = (
+    public FastReceiver(UdpSocket port, Inbox inbox, IReceiverReporter reporter, FastReceiverOptions options) =>
+        (_udpSocket, _inbox, _reporter, _options, UnreservedWindowBytes) = (
             port,
             inbox,
             reporter,
             options,
-            options.MemoryLimit
+            options.TotalReceiveWindowBytes
         );
 
     /// <summary>How many sessions there are, greetings included.</summary>
-    public int SessionCount => _sessions.Count + _halfOpenSessions.Count;
+    public int SessionCountIncludingHalfOpen => _establishedSessionsById.Count + _halfOpenSessions.Count;
 
     /// <summary>How many senders are served; those who have only greeted do not count.</summary>
-    public int EstablishedSessionCount => _sessions.Count;
+    public int EstablishedSessionCount => _establishedSessionsById.Count;
 
     /// <summary>The memory that no session has.</summary>
-    public long AvailableMemory { get; private set; }
+    public long UnreservedWindowBytes { get; private set; }
 
     /// <summary>When <see cref="Tick"/> is due.</summary>
-    public Instant Deadline
+    public Instant NextTickAt
     {
         get
         {
-            var deadline = Instant.Min(_halfOpenSessions.Deadline, _nextReapAt);
-            foreach (var session in _sessions.Values)
+            var deadline = Instant.Min(_halfOpenSessions.NextExpiryAt, _nextReapAt);
+            foreach (var session in _establishedSessionsById.Values)
             {
-                deadline = Instant.Min(deadline, Instant.Min(session.Deadline, GetExpiryTime(session)));
+                deadline = Instant.Min(deadline, Instant.Min(session.NextAckAt, GetExpiryTime(session)));
             }
 
             return deadline;
@@ -72,7 +72,7 @@ internal sealed class FastReceiver : IDisposable
     }
 
     /// <returns>Whether it goes on with this peer, whose classic session is then forgotten.</returns>
-    public bool HandleDatagram(Instant now, Peer from, ReadOnlySpan<byte> datagram)
+    public bool HandleDatagram(Instant now, PeerEndPoint from, ReadOnlySpan<byte> datagram)
     {
         if (!DatagramHeader.TryRead(datagram, out var header))
         {
@@ -87,8 +87,8 @@ internal sealed class FastReceiver : IDisposable
                 HandleData(now, from, datagram, header);
                 return false;
             case DatagramKind.Close
-                when _sessions.TryGetValue(header.SessionId, out var closing)
-                    && closing.Parameters.Peer == from
+                when _establishedSessionsById.TryGetValue(header.SessionId, out var closing)
+                    && closing.Parameters.SenderEndPoint == from
                     && closing.IsValidCloseDatagram(datagram, header, _decryptBuffer):
                 CloseSession(closing, timedOut: false);
                 return false;
@@ -101,16 +101,18 @@ internal sealed class FastReceiver : IDisposable
     {
         _halfOpenSessions.RemoveExpired(now);
         List<FastReceiverSession>? ended = null;
-        foreach (var session in _sessions.Values)
+        foreach (var session in _establishedSessionsById.Values)
         {
-            session.Step(now);
+            session.SyncFileWorkerAndSendDueAck(now);
             if (now >= GetExpiryTime(session) || IsSessionSuperseded(session, now))
             {
                 (ended ??= []).Add(session);
             }
         }
 
-        ended?.ForEach(session => CloseSession(session, timedOut: !session.HasReachedEnd && !session.CanClose));
+        ended?.ForEach(session =>
+            CloseSession(session, timedOut: !session.HasProcessedEndOfSession && !session.CanClose)
+        );
         if (now >= _nextReapAt)
         {
             ReapClosedSessions(TimeSpan.Zero);
@@ -120,7 +122,7 @@ internal sealed class FastReceiver : IDisposable
 
     public void Dispose()
     {
-        foreach (var session in _sessions.Values.ToList())
+        foreach (var session in _establishedSessionsById.Values.ToList())
         {
             CloseSession(session, timedOut: false);
         }
@@ -134,7 +136,7 @@ internal sealed class FastReceiver : IDisposable
         }
     }
 
-    private bool HandleHandshake(Instant now, Peer from, ReadOnlySpan<byte> datagram, DatagramHeader header)
+    private bool HandleHandshake(Instant now, PeerEndPoint from, ReadOnlySpan<byte> datagram, DatagramHeader header)
     {
         if (!HandshakeRequest.TryRead(datagram, out var handshake))
         {
@@ -152,18 +154,18 @@ internal sealed class FastReceiver : IDisposable
                 handshake.Nonce.Write(body);
                 body[^1] = (byte)rejection;
                 SendControlDatagram(DatagramKind.Reject, 0, from, body);
-                return rejection == RejectionReason.Busy; // It waits here, and greets again.
+                return rejection == HandshakeRejectionReason.Busy; // It waits here, and greets again.
             }
 
             parameters = CreateSessionParameters(now, from, handshake.Nonce);
             _halfOpenSessions.Add(parameters);
         }
 
-        parameters.SendAccept(_udpPort, datagram.Length);
+        parameters.SendHandshakeAccept(_udpSocket, datagram.Length);
         return true;
     }
 
-    private RejectionReason? ValidateHandshake(
+    private HandshakeRejectionReason? ValidateHandshake(
         ReadOnlySpan<byte> datagram,
         DatagramHeader header,
         HandshakeRequest handshake
@@ -171,7 +173,7 @@ internal sealed class FastReceiver : IDisposable
     {
         if (handshake.IsEncrypted != (_options.EncryptionKey is not null))
         {
-            return handshake.IsEncrypted ? RejectionReason.KeyMismatch : RejectionReason.KeyRequired;
+            return handshake.IsEncrypted ? HandshakeRejectionReason.KeyMismatch : HandshakeRejectionReason.KeyRequired;
         }
 
         using var cipher = DatagramCipher.ForHandshake(_options.EncryptionKey, handshake.Nonce);
@@ -179,20 +181,20 @@ internal sealed class FastReceiver : IDisposable
             !cipher.TryDecrypt(datagram, HandshakeRequest.BodyOffset, header.PacketNumber, _decryptBuffer, out var body)
         )
         {
-            return RejectionReason.KeyMismatch;
+            return HandshakeRejectionReason.KeyMismatch;
         }
 
         if (body is not [HandshakeRequest.ProtocolVersion, ..])
         {
-            return RejectionReason.VersionMismatch;
+            return HandshakeRejectionReason.VersionMismatch;
         }
 
-        return IsSessionLimitReached || ComputeNextReceiveWindow() < FastReceiverOptions.MinReceiveWindow
-            ? RejectionReason.Busy
+        return IsSessionLimitReached || ComputeNewSessionReceiveWindow() < FastReceiverOptions.MinReceiveWindow
+            ? HandshakeRejectionReason.Busy
             : null;
     }
 
-    private FastSessionParameters CreateSessionParameters(Instant now, Peer from, Nonce senderNonce)
+    private FastSessionParameters CreateSessionParameters(Instant now, PeerEndPoint from, Nonce senderNonce)
     {
         Span<byte> random = stackalloc byte[Nonce.Size + sizeof(ulong)];
         RandomNumberGenerator.Fill(random);
@@ -201,23 +203,26 @@ internal sealed class FastReceiver : IDisposable
             SessionId = BitConverter.ToUInt64(random[Nonce.Size..]),
             SessionOrdinal = ++_lastSessionOrdinal,
             CreatedAt = now,
-            Peer = from,
+            SenderEndPoint = from,
             SenderNonce = senderNonce,
             ReceiverNonce = Nonce.Read(random),
             EncryptionKey = _options.EncryptionKey,
-            ReceiveWindow = ComputeNextReceiveWindow(),
+            ReceiveWindow = ComputeNewSessionReceiveWindow(),
         };
     }
 
-    private void HandleData(Instant now, Peer from, ReadOnlySpan<byte> datagram, DatagramHeader header)
+    private void HandleData(Instant now, PeerEndPoint from, ReadOnlySpan<byte> datagram, DatagramHeader header)
     {
-        if (_sessions.TryGetValue(header.SessionId, out var session) && session.Parameters.Peer == from)
+        if (
+            _establishedSessionsById.TryGetValue(header.SessionId, out var session)
+            && session.Parameters.SenderEndPoint == from
+        )
         {
             session.HandleDatagram(datagram, header, _decryptBuffer, now);
         }
         else if (
             _halfOpenSessions.Find(header.SessionId) is { } parameters
-            && parameters.Peer == from
+            && parameters.SenderEndPoint == from
             && HasCapacityFor(parameters)
         )
         {
@@ -226,7 +231,7 @@ internal sealed class FastReceiver : IDisposable
                 EstablishSession(parameters, now).HandleDatagram(datagram, header, _decryptBuffer, now);
             }
         }
-        else if (datagram.Length > DatagramHeader.Size)
+        else if (datagram.Length > DatagramHeader.EncodedSize)
         {
             SendControlDatagram(DatagramKind.UnknownSession, header.SessionId, from, []);
         }
@@ -236,7 +241,7 @@ internal sealed class FastReceiver : IDisposable
     /// Whether a session may begin in earnest: many may have been greeted before the first of them took its memory.
     /// </summary>
     private bool HasCapacityFor(FastSessionParameters parameters) =>
-        !IsSessionLimitReached && parameters.ReceiveWindow <= AvailableMemory;
+        !IsSessionLimitReached && parameters.ReceiveWindow <= UnreservedWindowBytes;
 
     /// <summary>
     /// Whether a datagram is of one who has heard the answer to his greeting: he knows its number, and the key if any.
@@ -252,36 +257,37 @@ internal sealed class FastReceiver : IDisposable
             parameters.SenderNonce,
             parameters.ReceiverNonce
         );
-        return cipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, _decryptBuffer, out _);
+        return cipher.TryDecrypt(datagram, DatagramHeader.EncodedSize, header.PacketNumber, _decryptBuffer, out _);
     }
 
     private FastReceiverSession EstablishSession(FastSessionParameters parameters, Instant now)
     {
         _halfOpenSessions.Remove(parameters);
-        var session = new FastReceiverSession(_udpPort, _inbox, _partialFileLocks, _reporter, parameters, now);
-        _sessions.Add(parameters.SessionId, session);
-        _sessionsByNonce.Add((parameters.Peer, parameters.SenderNonce), session);
-        AvailableMemory -= parameters.ReceiveWindow;
+        var session = new FastReceiverSession(_udpSocket, _inbox, _partialFileLocks, _reporter, parameters, now);
+        _establishedSessionsById.Add(parameters.SessionId, session);
+        _sessionsByNonce.Add((parameters.SenderEndPoint, parameters.SenderNonce), session);
+        UnreservedWindowBytes -= parameters.ReceiveWindow;
         return session;
     }
 
     /// <summary>Classic sessions do not count: anybody can begin those in another's name.</summary>
     private bool IsSessionLimitReached => EstablishedSessionCount >= _options.MaxSessions;
 
-    private int ComputeNextReceiveWindow() => FastReceiverOptions.ComputeReceiveWindow(AvailableMemory);
+    private int ComputeNewSessionReceiveWindow() => FastReceiverOptions.ComputeReceiveWindow(UnreservedWindowBytes);
 
     private Instant GetExpiryTime(FastReceiverSession session) =>
         session.CanClose
             ? Instant.DistantPast
-            : session.LastReceivedAt + (session.HasReachedEnd ? LingerTime : _options.IdleTimeout);
+            : session.LastReceivedAt
+                + (session.HasProcessedEndOfSession ? FinishedSessionLingerTime : _options.IdleTimeout);
 
     /// <summary>
     /// Whether a silent sender was started anew, as a later session from its address shows; if not, it greets again.
     /// </summary>
     private bool IsSessionSuperseded(FastReceiverSession session, Instant now) =>
         now - session.LastReceivedAt > SupersededSessionTimeout
-        && _sessions.Values.Any(other =>
-            other.Parameters.Peer.Address == session.Parameters.Peer.Address
+        && _establishedSessionsById.Values.Any(other =>
+            other.Parameters.SenderEndPoint.Address == session.Parameters.SenderEndPoint.Address
             && other.LastReceivedAt > session.LastReceivedAt
             && other.Parameters.SessionOrdinal > session.Parameters.SessionOrdinal
         );
@@ -291,13 +297,13 @@ internal sealed class FastReceiver : IDisposable
         if (timedOut)
         {
             _reporter.Warn(
-                $"{session.Parameters.Peer.FormatAddress()}:{session.Parameters.Peer.Port} says nothing any more; what has come of its files is kept for when it comes back."
+                $"{session.Parameters.SenderEndPoint.FormatAddress()}:{session.Parameters.SenderEndPoint.Port} says nothing any more; what has come of its files is kept for when it comes back."
             );
         }
 
         session.Close();
-        _sessions.Remove(session.Parameters.SessionId);
-        _sessionsByNonce.Remove((session.Parameters.Peer, session.Parameters.SenderNonce));
+        _establishedSessionsById.Remove(session.Parameters.SessionId);
+        _sessionsByNonce.Remove((session.Parameters.SenderEndPoint, session.Parameters.SenderNonce));
         _closingSessions.Add(session);
         _nextReapAt = Instant.DistantPast;
     }
@@ -318,16 +324,16 @@ internal sealed class FastReceiver : IDisposable
         )
         {
             _closingSessions.Remove(session);
-            AvailableMemory += session.Parameters.ReceiveWindow;
+            UnreservedWindowBytes += session.Parameters.ReceiveWindow;
             session.Dispose();
         }
     }
 
-    private void SendControlDatagram(DatagramKind kind, ulong sessionId, Peer to, ReadOnlySpan<byte> body)
+    private void SendControlDatagram(DatagramKind kind, ulong sessionId, PeerEndPoint to, ReadOnlySpan<byte> body)
     {
-        var datagram = _udpPort.GetSendBuffer(DatagramHeader.Size + body.Length, to);
+        var datagram = _udpSocket.ReserveOutgoingDatagram(DatagramHeader.EncodedSize + body.Length, to);
         new DatagramHeader(kind, sessionId, PacketNumber: 0).Write(datagram);
-        body.CopyTo(datagram[DatagramHeader.Size..]);
+        body.CopyTo(datagram[DatagramHeader.EncodedSize..]);
         DatagramHeader.WriteCrc(datagram);
     }
 }

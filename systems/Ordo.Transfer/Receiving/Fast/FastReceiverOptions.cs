@@ -14,13 +14,13 @@ internal sealed record FastReceiverOptions
     public const int MaxReceiveWindow = 16 << 20;
 
     /// <summary>The key that both sides have; null when there is none.</summary>
-    public TransferKey? EncryptionKey { get; init; }
+    public PreSharedKey? EncryptionKey { get; init; }
 
     /// <summary>How many sessions there may be at once, with those of the classic protocol.</summary>
     public int MaxSessions { get; init; } = 64;
 
     /// <summary>The memory of all sessions together, in bytes.</summary>
-    public int MemoryLimit { get; init; } = 64 << 20;
+    public int TotalReceiveWindowBytes { get; init; } = 64 << 20;
 
     /// <summary>For how many sessions at once the memory is enough.</summary>
     public int MaxSessionsByMemory
@@ -29,7 +29,7 @@ internal sealed record FastReceiverOptions
         {
             var sessions = 0;
             for (
-                long availableMemory = MemoryLimit;
+                long availableMemory = TotalReceiveWindowBytes;
                 ComputeReceiveWindow(availableMemory) >= MinReceiveWindow;
                 availableMemory -= ComputeReceiveWindow(availableMemory)
             )

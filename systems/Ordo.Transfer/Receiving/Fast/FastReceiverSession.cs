@@ -23,13 +23,13 @@ internal sealed class FastReceiverSession : IDisposable
     /// </summary>
     private const int MaxUnackedReplies = 1024;
 
-    private readonly UdpPort _udpPort;
+    private readonly UdpSocket _udpSocket;
     private readonly PartialFileLocks _partialFileLocks;
-    private readonly DatagramCipher _senderCipher;
-    private readonly DatagramCipher _receiverCipher;
+    private readonly DatagramCipher _inboundCipher;
+    private readonly DatagramCipher _outboundCipher;
     private readonly StreamReceiver _streamReceiver;
-    private readonly ConcurrentQueue<FileReply> _replies = new();
-    private readonly SemaphoreSlim _replySlots = new(MaxUnackedReplies);
+    private readonly ConcurrentQueue<FileReply> _outgoingReplies = new();
+    private readonly SemaphoreSlim _unackedReplySemaphore = new(MaxUnackedReplies);
     private readonly ByteWriter _ackPayload = new();
     private readonly StreamRingBuffer _streamBuffer;
     private readonly IncomingFileWorker _fileWorker;
@@ -40,7 +40,7 @@ internal sealed class FastReceiverSession : IDisposable
 
     /// <summary>Begins a session, with its thread.</summary>
     public FastReceiverSession(
-        UdpPort port,
+        UdpSocket port,
         Inbox inbox,
         PartialFileLocks partialLocks,
         IReceiverReporter reporter,
@@ -48,13 +48,13 @@ internal sealed class FastReceiverSession : IDisposable
         Instant now
     )
     {
-        (_udpPort, _partialFileLocks, Parameters) = (port, partialLocks, parameters);
-        _senderCipher = DatagramCipher.ForSender(
+        (_udpSocket, _partialFileLocks, Parameters) = (port, partialLocks, parameters);
+        _inboundCipher = DatagramCipher.ForSender(
             parameters.EncryptionKey,
             parameters.SenderNonce,
             parameters.ReceiverNonce
         );
-        _receiverCipher = DatagramCipher.ForReceiver(
+        _outboundCipher = DatagramCipher.ForReceiver(
             parameters.EncryptionKey,
             parameters.SenderNonce,
             parameters.ReceiverNonce
@@ -62,7 +62,7 @@ internal sealed class FastReceiverSession : IDisposable
         _streamReceiver = new StreamReceiver(parameters.ReceiveWindow, now);
         _streamBuffer = new StreamRingBuffer(parameters.ReceiveWindow);
         _fileWorker = new IncomingFileWorker(
-            parameters.Peer,
+            parameters.SenderEndPoint,
             _streamBuffer,
             inbox,
             partialLocks,
@@ -83,18 +83,25 @@ internal sealed class FastReceiverSession : IDisposable
 
     /// <summary>Whether all is done and the sender knows it, or the session makes no sense any more.</summary>
     public bool CanClose =>
-        _fileWorker.IsFaulted || (HasReachedEnd && _replies.IsEmpty && _streamReceiver.AreAllRepliesAcked);
+        _fileWorker.IsFaulted
+        || (HasProcessedEndOfSession && _outgoingReplies.IsEmpty && _streamReceiver.AreAllRepliesAcked);
 
-    public Instant Deadline => _streamReceiver.Deadline;
+    public Instant NextAckAt => _streamReceiver.NextAckAt;
 
     /// <summary>Whether everything is done on this side.</summary>
-    public bool HasReachedEnd { get; private set; }
+    public bool HasProcessedEndOfSession { get; private set; }
 
     public void HandleDatagram(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer, Instant now)
     {
         if (
             header.PacketNumber > MaxPacketNumber
-            || !_senderCipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, buffer, out var body)
+            || !_inboundCipher.TryDecrypt(
+                datagram,
+                DatagramHeader.EncodedSize,
+                header.PacketNumber,
+                buffer,
+                out var body
+            )
             || !DataFrame.TryRead(body, out var frame, out var data)
         )
         {
@@ -109,11 +116,11 @@ internal sealed class FastReceiverSession : IDisposable
 
     /// <summary>Whether a datagram is the sender's farewell.</summary>
     public bool IsValidCloseDatagram(ReadOnlySpan<byte> datagram, DatagramHeader header, Span<byte> buffer) =>
-        _senderCipher.TryDecrypt(datagram, DatagramHeader.Size, header.PacketNumber, buffer, out var body)
+        _inboundCipher.TryDecrypt(datagram, DatagramHeader.EncodedSize, header.PacketNumber, buffer, out var body)
         && body.IsEmpty;
 
     /// <summary>Does what has gathered: gives the thread what has come, sends what is due.</summary>
-    public void Step(Instant now)
+    public void SyncFileWorkerAndSendDueAck(Instant now)
     {
         if (_streamBuffer.EndOffset < _streamReceiver.ContiguousOffset)
         {
@@ -123,13 +130,13 @@ internal sealed class FastReceiverSession : IDisposable
         _streamReceiver.MarkConsumed(_streamBuffer.StartOffset, now);
         if (_streamReceiver.AckedReplyCount > _ackedReplyCount)
         {
-            _replySlots.Release((int)(_streamReceiver.AckedReplyCount - _ackedReplyCount));
+            _unackedReplySemaphore.Release((int)(_streamReceiver.AckedReplyCount - _ackedReplyCount));
             _ackedReplyCount = _streamReceiver.AckedReplyCount;
         }
 
-        while (_replies.TryDequeue(out var reply))
+        while (_outgoingReplies.TryDequeue(out var reply))
         {
-            HasReachedEnd |= reply.Kind == FileReplyKind.SessionEnded;
+            HasProcessedEndOfSession |= reply.Kind == FileReplyKind.SessionEnded;
             _streamReceiver.EnqueueReply(reply.ToBytes(), now);
         }
 
@@ -150,10 +157,10 @@ internal sealed class FastReceiverSession : IDisposable
         {
             _isClosed = true;
             _streamBuffer.Close();
-            _partialFileLocks.WakeAll();
+            _partialFileLocks.WakeAllWaiters();
 
             // Whatever the thread of the files still replies, it does not wait for.
-            _replySlots.Release(MaxUnackedReplies);
+            _unackedReplySemaphore.Release(MaxUnackedReplies);
         }
     }
 
@@ -162,16 +169,16 @@ internal sealed class FastReceiverSession : IDisposable
 
     public void Dispose()
     {
-        _senderCipher.Dispose();
-        _receiverCipher.Dispose();
-        _replySlots.Dispose();
+        _inboundCipher.Dispose();
+        _outboundCipher.Dispose();
+        _unackedReplySemaphore.Dispose();
     }
 
     /// <summary>Called by the thread of the files, which waits here for a sender that takes no replies.</summary>
     private void EnqueueReply(FileReply reply)
     {
-        _replySlots.Wait();
-        _replies.Enqueue(reply);
+        _unackedReplySemaphore.Wait();
+        _outgoingReplies.Enqueue(reply);
         WakeEventLoop();
     }
 
@@ -192,20 +199,20 @@ internal sealed class FastReceiverSession : IDisposable
     {
         if (!_isClosed)
         {
-            _udpPort.InterruptWait();
+            _udpSocket.InterruptWait();
         }
     }
 
     private void SendAck()
     {
         var number = Parameters.AllocatePacketNumber();
-        var datagram = _udpPort.GetSendBuffer(
-            DatagramHeader.Size + _ackPayload.Length + _receiverCipher.OverheadBytes,
-            Parameters.Peer
+        var datagram = _udpSocket.ReserveOutgoingDatagram(
+            DatagramHeader.EncodedSize + _ackPayload.Length + _outboundCipher.OverheadBytes,
+            Parameters.SenderEndPoint
         );
         new DatagramHeader(DatagramKind.Ack, Parameters.SessionId, number).Write(datagram);
-        _ackPayload.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
-        _receiverCipher.Encrypt(datagram, DatagramHeader.Size, number);
+        _ackPayload.WrittenSpan.CopyTo(datagram[DatagramHeader.EncodedSize..]);
+        _outboundCipher.Encrypt(datagram, DatagramHeader.EncodedSize, number);
         DatagramHeader.WriteCrc(datagram);
     }
 }

@@ -21,7 +21,7 @@ internal sealed class FastSessionParameters
 
     public required Instant CreatedAt { get; init; }
 
-    public required Peer Peer { get; init; }
+    public required PeerEndPoint SenderEndPoint { get; init; }
 
     public required Nonce SenderNonce { get; init; }
 
@@ -29,7 +29,7 @@ internal sealed class FastSessionParameters
     public required Nonce ReceiverNonce { get; init; }
 
     /// <summary>The key of both; null when there is none.</summary>
-    public TransferKey? EncryptionKey { get; init; }
+    public PreSharedKey? EncryptionKey { get; init; }
 
     /// <summary>How many bytes of the stream it holds.</summary>
     public required int ReceiveWindow { get; init; }
@@ -40,16 +40,19 @@ internal sealed class FastSessionParameters
     public ulong AllocatePacketNumber() => _nextPacketNumber++;
 
     /// <summary>Answers a greeting.</summary>
-    public void SendAccept(UdpPort port, int handshakeSize)
+    public void SendHandshakeAccept(UdpSocket port, int handshakeSize)
     {
         var body = new ByteWriter(capacity: 16);
         new HandshakeResponse(handshakeSize, ReceiveWindow).Write(body);
         using var cipher = DatagramCipher.ForReceiver(EncryptionKey, SenderNonce, ReceiverNonce);
         var number = AllocatePacketNumber();
-        var datagram = port.GetSendBuffer(HandshakeResponse.BodyOffset + body.Length + cipher.OverheadBytes, Peer);
+        var datagram = port.ReserveOutgoingDatagram(
+            HandshakeResponse.BodyOffset + body.Length + cipher.OverheadBytes,
+            SenderEndPoint
+        );
         new DatagramHeader(DatagramKind.Accept, SessionId, number).Write(datagram);
-        ReceiverNonce.Write(datagram[DatagramHeader.Size..]);
-        SenderNonce.Write(datagram[(DatagramHeader.Size + Nonce.Size)..]);
+        ReceiverNonce.Write(datagram[DatagramHeader.EncodedSize..]);
+        SenderNonce.Write(datagram[(DatagramHeader.EncodedSize + Nonce.Size)..]);
         body.WrittenSpan.CopyTo(datagram[HandshakeResponse.BodyOffset..]);
         cipher.Encrypt(datagram, HandshakeResponse.BodyOffset, number);
         DatagramHeader.WriteCrc(datagram);

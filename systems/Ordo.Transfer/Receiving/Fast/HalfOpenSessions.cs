@@ -20,19 +20,20 @@ internal sealed class HalfOpenSessions
     private static readonly TimeSpan EntryLifetime = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<ulong, FastSessionParameters> _byId = [];
-    private readonly Dictionary<(Peer From, Nonce SenderNonce), FastSessionParameters> _byNonce = [];
+    private readonly Dictionary<(PeerEndPoint From, Nonce SenderNonce), FastSessionParameters> _byNonce = [];
     private readonly Queue<FastSessionParameters> _expiryQueue = new(); // Those that have followed up stay in it for their time.
 
     public int Count => _byId.Count;
 
-    public Instant Deadline =>
+    public Instant NextExpiryAt =>
         _expiryQueue.TryPeek(out var oldest) ? oldest.CreatedAt + EntryLifetime : Instant.DistantFuture;
 
     /// <summary>The one of a session; null when there is none.</summary>
     public FastSessionParameters? Find(ulong id) => _byId.GetValueOrDefault(id);
 
     /// <summary>The one who greeted so before; null when there is none.</summary>
-    public FastSessionParameters? Find(Peer from, Nonce senderNonce) => _byNonce.GetValueOrDefault((from, senderNonce));
+    public FastSessionParameters? Find(PeerEndPoint from, Nonce senderNonce) =>
+        _byNonce.GetValueOrDefault((from, senderNonce));
 
     /// <summary>Adds one that was not there; when there are too many the oldest leaves.</summary>
     public void Add(FastSessionParameters parameters)
@@ -43,7 +44,7 @@ internal sealed class HalfOpenSessions
         }
 
         _byId.Add(parameters.SessionId, parameters);
-        _byNonce.Add((parameters.Peer, parameters.SenderNonce), parameters);
+        _byNonce.Add((parameters.SenderEndPoint, parameters.SenderNonce), parameters);
         _expiryQueue.Enqueue(parameters);
     }
 
@@ -52,13 +53,13 @@ internal sealed class HalfOpenSessions
         // By its number first: the same sender may have greeted again since.
         if (_byId.Remove(parameters.SessionId))
         {
-            _byNonce.Remove((parameters.Peer, parameters.SenderNonce));
+            _byNonce.Remove((parameters.SenderEndPoint, parameters.SenderNonce));
         }
     }
 
     public void RemoveExpired(Instant now)
     {
-        while (Deadline <= now)
+        while (NextExpiryAt <= now)
         {
             Remove(_expiryQueue.Dequeue());
         }

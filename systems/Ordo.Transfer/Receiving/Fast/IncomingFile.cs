@@ -13,19 +13,19 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// </remarks>
 internal sealed class IncomingFile : IDisposable
 {
-    private const int ChunkSize = 256 * 1024;
+    private const int HashReadChunkSize = 256 * 1024;
 
     private readonly Inbox _inbox;
     private readonly PartialFileLocks _partialFileLocks;
-    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly IncrementalHash _contentHasher = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly string[] _pathComponents;
-    private readonly string _identityHash;
+    private readonly string _fileIdentityHash;
     private readonly Func<bool> _isCanceled;
     private PartialFile? _partialFile;
     private bool _holdsPartialFileLock;
-    private bool _isTemporary;
-    private long _position;
-    private long _reservedBytes;
+    private bool _deletePartialFileOnDispose;
+    private long _writePosition;
+    private long _reservedDiskBytes;
 
     private IncomingFile(
         Inbox inbox,
@@ -42,7 +42,7 @@ internal sealed class IncomingFile : IDisposable
             components,
             isCanceled
         );
-        _identityHash = ComputeIdentityHash(new FileIdentity(offer.Path, offer.Size, offer.ModifiedAtUnixMs));
+        _fileIdentityHash = ComputeIdentityHash(new FileIdentity(offer.RemotePath, offer.Size, offer.ModifiedAtUnixMs));
     }
 
     public FileOffer Offer { get; }
@@ -55,7 +55,7 @@ internal sealed class IncomingFile : IDisposable
     /// <param name="error">Why it is not taken, as the end of a sentence for whoever runs the receiver.</param>
     /// <param name="peerError">The same for the sender, who learns nothing of this machine by it.</param>
     /// <returns>Null when it is not taken.</returns>
-    public static IncomingFile? TryCreate(
+    public static IncomingFile? TryCreateAndReserveSpace(
         Inbox inbox,
         PartialFileLocks partialLocks,
         FileOffer offer,
@@ -64,7 +64,7 @@ internal sealed class IncomingFile : IDisposable
         out string peerError
     )
     {
-        if (!PathValidator.TrySplit(offer.Path, out var components, out error, inbox.AllowHiddenFiles))
+        if (!PathValidator.TryValidateAndSplit(offer.RemotePath, out var components, out error, inbox.AllowHiddenFiles))
         {
             peerError = error;
             return null;
@@ -75,11 +75,11 @@ internal sealed class IncomingFile : IDisposable
         var existingBytes = offer.IsResumable && partial.Exists ? partial.Length : 0;
         if (!inbox.DiskSpaceTracker.TryReserve(offer.Size, existingBytes, out error, out peerError))
         {
-            file._hash.Dispose();
+            file._contentHasher.Dispose();
             return null;
         }
 
-        file._reservedBytes = Math.Max(0, offer.Size - existingBytes);
+        file._reservedDiskBytes = Math.Max(0, offer.Size - existingBytes);
         return file;
     }
 
@@ -115,7 +115,7 @@ internal sealed class IncomingFile : IDisposable
         ResumeOffset = _partialFile is null
             ? 0
             : HashExistingPrefix(_partialFile, Math.Min(_partialFile.Length, Offer.Size));
-        return ResumeOffset == 0 ? [] : _hash.GetCurrentHash();
+        return ResumeOffset == 0 ? [] : _contentHasher.GetCurrentHash();
     }
 
     /// <summary>
@@ -127,13 +127,13 @@ internal sealed class IncomingFile : IDisposable
     {
         if (startOffset == 0)
         {
-            _hash.GetHashAndReset();
+            _contentHasher.GetHashAndReset();
         }
 
         _inbox.CreateParentDirectories(_pathComponents);
         _partialFile ??= (Offer.IsResumable ? TryAcquirePartialFile() : null) ?? CreateTemporaryFile();
         _partialFile.SetLength(startOffset);
-        SetPosition(startOffset);
+        SetPositionAndAdjustReservation(startOffset);
     }
 
     /// <summary>Takes bytes.</summary>
@@ -141,14 +141,14 @@ internal sealed class IncomingFile : IDisposable
     /// <exception cref="IOException">The disk is full, or broken.</exception>
     public bool Write(ReadOnlySpan<byte> bytes)
     {
-        if (_partialFile is null || bytes.Length > Offer.Size - _position)
+        if (_partialFile is null || bytes.Length > Offer.Size - _writePosition)
         {
             return false;
         }
 
-        _partialFile.Write(_position, bytes);
-        _hash.AppendData(bytes);
-        SetPosition(_position + bytes.Length);
+        _partialFile.Write(_writePosition, bytes);
+        _contentHasher.AppendData(bytes);
+        SetPositionAndAdjustReservation(_writePosition + bytes.Length);
         return true;
     }
 
@@ -163,13 +163,13 @@ internal sealed class IncomingFile : IDisposable
             return null;
         }
 
-        if (_position != Offer.Size || !digest.SequenceEqual(_hash.GetHashAndReset()))
+        if (_writePosition != Offer.Size || !digest.SequenceEqual(_contentHasher.GetHashAndReset()))
         {
             DeletePartialFile(_partialFile);
             return null;
         }
 
-        return _inbox.PublishFile(_partialFile, _pathComponents);
+        return _inbox.CommitPartialFile(_partialFile, _pathComponents);
     }
 
     /// <summary>Removes what is there of the file, and closes it.</summary>
@@ -186,10 +186,10 @@ internal sealed class IncomingFile : IDisposable
     /// <summary>Closes the file. What is there of it stays when it can be resumed.</summary>
     public void Dispose()
     {
-        _hash.Dispose();
+        _contentHasher.Dispose();
         if (_partialFile is not null)
         {
-            if (_isTemporary)
+            if (_deletePartialFileOnDispose)
             {
                 DeletePartialFile(_partialFile);
             }
@@ -203,11 +203,11 @@ internal sealed class IncomingFile : IDisposable
             _holdsPartialFileLock = false;
         }
 
-        _inbox.ReleaseDiskSpace(_reservedBytes);
-        _reservedBytes = 0;
+        _inbox.ReleaseDiskReservation(_reservedDiskBytes);
+        _reservedDiskBytes = 0;
     }
 
-    private string PartialPath => _inbox.GetPartialPath(_pathComponents[^1], _identityHash);
+    private string PartialPath => _inbox.GetPartialFilePath(_pathComponents[^1], _fileIdentityHash);
 
     /// <summary>What cannot be removed is left behind, and goes with the other leftovers.</summary>
     private static void DeletePartialFile(PartialFile partial)
@@ -228,7 +228,7 @@ internal sealed class IncomingFile : IDisposable
     /// </returns>
     private long HashExistingPrefix(PartialFile partial, long length)
     {
-        var chunk = GC.AllocateUninitializedArray<byte>(ChunkSize);
+        var chunk = GC.AllocateUninitializedArray<byte>(HashReadChunkSize);
         var position = 0L;
         while (position < length && !_isCanceled())
         {
@@ -242,7 +242,7 @@ internal sealed class IncomingFile : IDisposable
                 break;
             }
 
-            _hash.AppendData(chunk, 0, read);
+            _contentHasher.AppendData(chunk, 0, read);
             position += read;
         }
 
@@ -250,11 +250,11 @@ internal sealed class IncomingFile : IDisposable
     }
 
     /// <summary>What is before the position needs no room any more: it is on the disk.</summary>
-    private void SetPosition(long position)
+    private void SetPositionAndAdjustReservation(long position)
     {
         var remaining = Offer.Size - position;
-        _inbox.DiskSpaceTracker.AdjustReservation(_reservedBytes, remaining);
-        (_position, _reservedBytes) = (position, remaining);
+        _inbox.DiskSpaceTracker.AdjustReservation(_reservedDiskBytes, remaining);
+        (_writePosition, _reservedDiskBytes) = (position, remaining);
     }
 
     /// <returns>
@@ -263,12 +263,12 @@ internal sealed class IncomingFile : IDisposable
     private PartialFile? TryAcquirePartialFile()
     {
         _holdsPartialFileLock = _holdsPartialFileLock || _partialFileLocks.TryAcquire(PartialPath, _isCanceled);
-        return _holdsPartialFileLock ? _inbox.TryOpenOrCreatePartialFile(_pathComponents[^1], _identityHash) : null;
+        return _holdsPartialFileLock ? _inbox.TryOpenOrCreatePartialFile(_pathComponents[^1], _fileIdentityHash) : null;
     }
 
     private PartialFile CreateTemporaryFile()
     {
-        _isTemporary = true;
+        _deletePartialFileOnDispose = true;
         return _inbox.CreatePartialFile(
             _pathComponents[^1],
             Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(8))

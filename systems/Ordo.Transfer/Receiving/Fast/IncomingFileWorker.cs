@@ -20,14 +20,14 @@ internal sealed class IncomingFileWorker
     /// <summary>ENOSPC, as exceptions of input and output bear it.</summary>
     private const int DiskFullErrno = 28;
 
-    private readonly Peer _peer;
+    private readonly PeerEndPoint _senderEndPoint;
     private readonly StreamRingBuffer _streamBuffer;
     private readonly Inbox _inbox;
     private readonly PartialFileLocks _partialFileLocks;
     private readonly IReceiverReporter _reporter;
     private readonly Action<FileReply> _sendReply;
     private readonly Dictionary<int, IncomingFile> _offeredFiles = [];
-    private readonly HashSet<(string Path, string NameSuffix)> _deduplicatedFiles = [];
+    private readonly HashSet<(string Path, string NameSuffix)> _offersMatchedToStoredFiles = [];
     private readonly RecordReader _recordReader;
     private readonly Lock _storeLock = new();
     private bool _isSuperseded;
@@ -36,7 +36,7 @@ internal sealed class IncomingFileWorker
     /// <summary>Makes it; <see cref="Run"/> does the work.</summary>
     /// <param name="sendReply">Has a reply sent, and the loop look at how much of the stream is taken.</param>
     public IncomingFileWorker(
-        Peer from,
+        PeerEndPoint from,
         StreamRingBuffer buffer,
         Inbox inbox,
         PartialFileLocks partialLocks,
@@ -44,7 +44,7 @@ internal sealed class IncomingFileWorker
         Action<FileReply> sendReply
     )
     {
-        (_peer, _streamBuffer, _inbox, _partialFileLocks, _reporter, _sendReply) = (
+        (_senderEndPoint, _streamBuffer, _inbox, _partialFileLocks, _reporter, _sendReply) = (
             from,
             buffer,
             inbox,
@@ -77,7 +77,7 @@ internal sealed class IncomingFileWorker
             IsFaulted = true;
             _reporter.Warn(
                 LineSanitizer.Sanitize(
-                    $"the session of {PeerConversions.FormatAddress(_peer)} is ended, which should not happen: {exception.GetType().Name}: {exception.Message}"
+                    $"the session of {PeerEndPointConversions.FormatAddress(_senderEndPoint)} is ended, which should not happen: {exception.GetType().Name}: {exception.Message}"
                 )
             );
         }
@@ -89,7 +89,7 @@ internal sealed class IncomingFileWorker
     public void MarkSuperseded()
     {
         _streamBuffer.Close();
-        _partialFileLocks.WakeAll();
+        _partialFileLocks.WakeAllWaiters();
         lock (_storeLock)
         {
             _isSuperseded = true;
@@ -100,7 +100,7 @@ internal sealed class IncomingFileWorker
     {
         try
         {
-            _partialFileLocks.LatestSessions.Register(_peer, this);
+            _partialFileLocks.LatestSessionPerSender.RegisterAndSupersedePrevious(_senderEndPoint, this);
             while (TryReadHeader(out var header) && HandleRecord(header))
             {
                 // One record after the other.
@@ -108,8 +108,8 @@ internal sealed class IncomingFileWorker
         }
         finally
         {
-            _partialFileLocks.LatestSessions.Unregister(_peer, this);
-            CloseAllFiles();
+            _partialFileLocks.LatestSessionPerSender.Unregister(_senderEndPoint, this);
+            ReportInterruptedAndCloseAllFiles();
         }
     }
 
@@ -133,7 +133,7 @@ internal sealed class IncomingFileWorker
             return _recordReader.TryReadContent(header.BodyLength, HandleContent);
         }
 
-        if (!_recordReader.TryReadBody(header.BodyLength, out var body))
+        if (!_recordReader.TryReadControlBody(header.BodyLength, out var body))
         {
             return false;
         }
@@ -169,14 +169,17 @@ internal sealed class IncomingFileWorker
             return false;
         }
 
-        if (_partialFileLocks.RecentlyStoredFiles.FindNameSuffix(offer, _deduplicatedFiles) is { } nameSuffix)
+        if (
+            _partialFileLocks.RecentlyStoredFiles.ClaimStoredCopyNameSuffix(offer, _offersMatchedToStoredFiles) is
+            { } nameSuffix
+        )
         {
             _sendReply(new FileReply(FileReplyKind.Stored, offer.FileIndex, NameSuffixOrReason: nameSuffix));
             return true;
         }
 
         if (
-            IncomingFile.TryCreate(
+            IncomingFile.TryCreateAndReserveSpace(
                 _inbox,
                 _partialFileLocks,
                 offer,
@@ -192,12 +195,19 @@ internal sealed class IncomingFileWorker
         }
 
         _offeredFiles.Add(offer.FileIndex, file);
-        RunFileOperation(file, () =>
+        RunOrFailFileOnIoError(file, () =>
         {
-            if (offer.RequiresReply)
+            if (offer.RequiresReplyBeforeContent)
             {
                 var digest = file.LoadAndHashPartialFile();
-                _sendReply(new FileReply(FileReplyKind.Proceed, offer.FileIndex, file.ResumeOffset, Digest: digest));
+                _sendReply(
+                    new FileReply(
+                        FileReplyKind.Proceed,
+                        offer.FileIndex,
+                        file.ResumeOffset,
+                        ExistingPrefixDigest: digest
+                    )
+                );
             }
         });
         return true;
@@ -223,7 +233,7 @@ internal sealed class IncomingFileWorker
             }
 
             _currentFile = file;
-            RunFileOperation(file, () => file.BeginWriting(record.StartOffset));
+            RunOrFailFileOnIoError(file, () => file.BeginWriting(record.StartOffset));
         }
 
         return true;
@@ -251,7 +261,7 @@ internal sealed class IncomingFileWorker
         }
 
         var bytes = digest.ToArray();
-        RunFileOperation(file, () =>
+        RunOrFailFileOnIoError(file, () =>
         {
             string? name;
             var nameSuffix = "";
@@ -276,7 +286,7 @@ internal sealed class IncomingFileWorker
             {
                 _reporter.OnFileFailed(
                     FileFailureKind.DigestMismatch,
-                    _peer,
+                    _senderEndPoint,
                     file.RelativePath,
                     file.Offer.Size,
                     "it is not what the sender has"
@@ -285,14 +295,14 @@ internal sealed class IncomingFileWorker
                 return;
             }
 
-            _reporter.OnFileStored(_peer, file.RelativePath, name, file.Offer.Size, isFastMode: true);
+            _reporter.OnFileStored(_senderEndPoint, file.RelativePath, name, file.Offer.Size, isFastMode: true);
             _sendReply(new FileReply(FileReplyKind.Stored, file.Offer.FileIndex, NameSuffixOrReason: nameSuffix));
         });
         CloseCurrentFile();
     }
 
     /// <summary>Does something that the disk may refuse.</summary>
-    private void RunFileOperation(IncomingFile file, Action action)
+    private void RunOrFailFileOnIoError(IncomingFile file, Action action)
     {
         try
         {
@@ -310,7 +320,7 @@ internal sealed class IncomingFileWorker
         var isDiskFull = exception is IOException { HResult: DiskFullErrno };
         _reporter.OnFileFailed(
             FileFailureKind.WriteFailed,
-            _peer,
+            _senderEndPoint,
             file.RelativePath,
             file.Offer.Size,
             exception.Message.TrimEnd('.')
@@ -331,8 +341,8 @@ internal sealed class IncomingFileWorker
     {
         _reporter.OnFileFailed(
             FileFailureKind.Rejected,
-            _peer,
-            offer.Path[..Math.Min(offer.Path.Length, MaxReportedNameLength)],
+            _senderEndPoint,
+            offer.RemotePath[..Math.Min(offer.RemotePath.Length, MaxReportedNameLength)],
             offer.Size,
             error
         );
@@ -342,7 +352,7 @@ internal sealed class IncomingFileWorker
     private void ReportInterrupted(IncomingFile file) =>
         _reporter.OnFileFailed(
             FileFailureKind.Interrupted,
-            _peer,
+            _senderEndPoint,
             file.RelativePath,
             file.Offer.Size,
             "the transfer broke off"
@@ -354,7 +364,7 @@ internal sealed class IncomingFileWorker
         _currentFile = null;
     }
 
-    private void CloseAllFiles()
+    private void ReportInterruptedAndCloseAllFiles()
     {
         if (_currentFile is { } current)
         {

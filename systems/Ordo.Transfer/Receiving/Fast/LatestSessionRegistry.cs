@@ -9,10 +9,10 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// </remarks>
 internal sealed class LatestSessionRegistry
 {
-    private readonly Dictionary<Peer, IncomingFileWorker> _latestWorkerByPeer = [];
+    private readonly Dictionary<PeerEndPoint, IncomingFileWorker> _latestWorkerByPeer = [];
 
     /// <summary>A session begins. When this returns the one before of that sender stores nothing more.</summary>
-    public void Register(Peer from, IncomingFileWorker worker)
+    public void RegisterAndSupersedePrevious(PeerEndPoint from, IncomingFileWorker worker)
     {
         IncomingFileWorker? previous;
         lock (_latestWorkerByPeer)
@@ -24,7 +24,7 @@ internal sealed class LatestSessionRegistry
         previous?.MarkSuperseded();
     }
 
-    public void Unregister(Peer from, IncomingFileWorker worker)
+    public void Unregister(PeerEndPoint from, IncomingFileWorker worker)
     {
         lock (_latestWorkerByPeer)
         {

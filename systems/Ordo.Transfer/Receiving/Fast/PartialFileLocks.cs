@@ -16,12 +16,12 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
         : this(DefaultLockTimeout) { }
 
     /// <summary>Which session of each sender is the latest, so that the others store nothing more.</summary>
-    public LatestSessionRegistry LatestSessions { get; } = new();
+    public LatestSessionRegistry LatestSessionPerSender { get; } = new();
 
     public RecentlyStoredFiles RecentlyStoredFiles { get; } = new();
 
     /// <summary>Takes a file for one session; waits a moment when another has it.</summary>
-    /// <param name="isCanceled">Whether nobody wants it any more; see <see cref="WakeAll"/>.</param>
+    /// <param name="isCanceled">Whether nobody wants it any more; see <see cref="WakeAllWaiters"/>.</param>
     /// <returns>False when the other keeps it, or nobody wants it any more.</returns>
     public bool TryAcquire(string path, Func<bool> isCanceled)
     {
@@ -44,7 +44,7 @@ internal sealed class PartialFileLocks(TimeSpan timeout)
     }
 
     /// <summary>Has those who wait see whether they are stopped.</summary>
-    public void WakeAll()
+    public void WakeAllWaiters()
     {
         lock (_lock)
         {

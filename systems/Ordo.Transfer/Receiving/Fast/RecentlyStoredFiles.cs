@@ -12,7 +12,7 @@ internal sealed class RecentlyStoredFiles
 
     private readonly Lock _lock = new();
     private readonly Queue<string> _evictionQueue = new();
-    private readonly Dictionary<string, List<string>> _suffixesByKey = [];
+    private readonly Dictionary<string, List<string>> _nameSuffixesByDigestAndPath = [];
 
     /// <summary>Remembers one.</summary>
     /// <param name="digest">Its SHA-256.</param>
@@ -21,9 +21,9 @@ internal sealed class RecentlyStoredFiles
         var key = CreateLookupKey(offer, digest);
         lock (_lock)
         {
-            if (!_suffixesByKey.TryGetValue(key, out var suffixes))
+            if (!_nameSuffixesByDigestAndPath.TryGetValue(key, out var suffixes))
             {
-                _suffixesByKey.Add(key, suffixes = []);
+                _nameSuffixesByDigestAndPath.Add(key, suffixes = []);
             }
 
             suffixes.Add(nameSuffix);
@@ -31,10 +31,10 @@ internal sealed class RecentlyStoredFiles
             if (_evictionQueue.Count > MaxEntries)
             {
                 var oldest = _evictionQueue.Dequeue();
-                _suffixesByKey[oldest].RemoveAt(0);
-                if (_suffixesByKey[oldest].Count == 0)
+                _nameSuffixesByDigestAndPath[oldest].RemoveAt(0);
+                if (_nameSuffixesByDigestAndPath[oldest].Count == 0)
                 {
-                    _suffixesByKey.Remove(oldest);
+                    _nameSuffixesByDigestAndPath.Remove(oldest);
                 }
             }
         }
@@ -45,18 +45,21 @@ internal sealed class RecentlyStoredFiles
     /// What earlier offers of the session were, which is not this one, too; this one is added.
     /// </param>
     /// <returns>What was added to its name; null when it is not remembered.</returns>
-    public string? FindNameSuffix(FileOffer offer, ISet<(string Path, string NameSuffix)> alreadyMatched)
+    public string? ClaimStoredCopyNameSuffix(FileOffer offer, ISet<(string Path, string NameSuffix)> alreadyMatched)
     {
         lock (_lock)
         {
             return
-                !offer.Digest.IsEmpty
-                && _suffixesByKey.TryGetValue(CreateLookupKey(offer, offer.Digest.Span), out var suffixes)
-                ? suffixes.FindLast(nameSuffix => alreadyMatched.Add((offer.Path, nameSuffix)))
+                !offer.PreviouslySentDigest.IsEmpty
+                && _nameSuffixesByDigestAndPath.TryGetValue(
+                    CreateLookupKey(offer, offer.PreviouslySentDigest.Span),
+                    out var suffixes
+                )
+                ? suffixes.FindLast(nameSuffix => alreadyMatched.Add((offer.RemotePath, nameSuffix)))
                 : null;
         }
     }
 
     private static string CreateLookupKey(FileOffer offer, ReadOnlySpan<byte> digest) =>
-        $"{Convert.ToHexString(digest)}{offer.Path}";
+        $"{Convert.ToHexString(digest)}{offer.RemotePath}";
 }

@@ -7,7 +7,7 @@ namespace Ordo.Transfer.Receiving.Fast;
 /// </summary>
 internal sealed class RecordReader(StreamRingBuffer buffer)
 {
-    private readonly byte[] _body = new byte[RecordHeader.MaxControlBodySize];
+    private readonly byte[] _controlRecordBuffer = new byte[RecordHeader.MaxControlBodySize];
     private long _position;
 
     /// <summary>Takes a piece of a file.</summary>
@@ -18,10 +18,10 @@ internal sealed class RecordReader(StreamRingBuffer buffer)
     public Action<long>? OnStreamConsumed { get; init; }
 
     /// <summary>Reads the bytes of the next head.</summary>
-    public bool TryReadHeader(out ReadOnlySpan<byte> header) => TryRead(RecordHeader.Size, out header);
+    public bool TryReadHeader(out ReadOnlySpan<byte> header) => TryRead(RecordHeader.EncodedSize, out header);
 
     /// <summary>Reads the body of a record that is no content.</summary>
-    public bool TryReadBody(int length, out ReadOnlySpan<byte> body) => TryRead(length, out body);
+    public bool TryReadControlBody(int length, out ReadOnlySpan<byte> body) => TryRead(length, out body);
 
     /// <summary>Reads the body of a record of content, in as many pieces as it comes in.</summary>
     /// <returns>False also when a piece was not taken.</returns>
@@ -57,7 +57,7 @@ internal sealed class RecordReader(StreamRingBuffer buffer)
             return false;
         }
 
-        var destination = _body.AsSpan(0, count);
+        var destination = _controlRecordBuffer.AsSpan(0, count);
         buffer.CopyTo(_position, destination);
         _position += count;
         buffer.AdvanceStart(_position);

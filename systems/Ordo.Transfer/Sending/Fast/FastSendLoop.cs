@@ -14,7 +14,7 @@ namespace Ordo.Transfer.Sending.Fast;
 /// <param name="SmoothedRttUs">The smoothed round trip at its end, in microseconds.</param>
 internal sealed record FastSendStatistics(
     int DatagramSize,
-    long PacketsSent,
+    long SentPacketCount,
     long DeliveredBytes,
     long RetransmittedBytes,
     long SmoothedRttUs
@@ -28,7 +28,7 @@ internal sealed class FastSendLoop
     private const int MaxBurstPackets = 64;
 
     /// <summary>How often a receiver may forget the session without having stored a file.</summary>
-    private const int MaxSessionLosses = 20;
+    private const int MaxSessionLossesWithoutProgress = 20;
 
     /// <summary>
     /// A loop that did not run for so long was stopped, or the machine slept: the receiver's silence means nothing
@@ -52,35 +52,35 @@ internal sealed class FastSendLoop
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromMilliseconds(100);
 
-    private readonly UdpPort _udpPort;
-    private readonly Peer _receiverPeer;
-    private readonly IReadOnlyList<SendItem> _items;
+    private readonly UdpSocket _udpSocket;
+    private readonly PeerEndPoint _receiverEndPoint;
+    private readonly IReadOnlyList<SendItem> _filesToSend;
     private readonly FastSendOptions _options;
     private readonly ISenderReporter _reporter;
     private readonly ByteWriter _frameHeaderWriter = new();
-    private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
+    private readonly byte[] _decryptBuffer = new byte[UdpSocket.MaxDatagramSize];
     private long _ackedReplyCount;
     private Instant _lastLoopStallEndedAt;
     private bool _isSessionLost;
-    private int _sessionLossCount;
+    private int _sessionLossesWithoutProgress;
 
     /// <summary>Makes it.</summary>
     /// <param name="port">
     /// The port, which belongs to the thread that calls <see cref="Run(CancellationToken)"/>.
     /// </param>
     public FastSendLoop(
-        UdpPort port,
-        Peer receiver,
+        UdpSocket port,
+        PeerEndPoint receiver,
         IReadOnlyList<SendItem> items,
         FastSendOptions options,
         ISenderReporter reporter
     )
     {
-        (_udpPort, _receiverPeer, _items, _options, _reporter) = (port, receiver, items, options, reporter);
-        Results = new SendResults(items);
+        (_udpSocket, _receiverEndPoint, _filesToSend, _options, _reporter) = (port, receiver, items, options, reporter);
+        Results = new FileSendStatusTracker(items);
     }
 
-    public SendResults Results { get; }
+    public FileSendStatusTracker Results { get; }
 
     /// <summary>What was sent, and how; for those who measure.</summary>
     public FastSendStatistics Statistics { get; private set; } = new(0, 0, 0, 0, 0);
@@ -90,14 +90,14 @@ internal sealed class FastSendLoop
     /// <exception cref="OperationCanceledException">It was ended.</exception>
     public void Run(CancellationToken stop)
     {
-        _udpPort.DisableFragmentation();
+        _udpSocket.DisableFragmentation();
         while (!Results.HasSessionEnded)
         {
-            using var session = new HandshakeInitiator(_udpPort, _receiverPeer, _options).Run(stop);
+            using var session = new HandshakeInitiator(_udpSocket, _receiverEndPoint, _options).Run(stop);
             Results.ResetForNewSession();
             (_ackedReplyCount, _isSessionLost) = (0, false);
             var buffer = new StreamRingBuffer(FastSendOptions.StreamBufferSize);
-            var files = new OutgoingFileWorker(_items, Results, buffer, _udpPort.InterruptWait);
+            var files = new OutgoingFileWorker(_filesToSend, Results, buffer, _udpSocket.InterruptWait);
             var readerThread = new Thread(files.Run) { Name = "outgoing files", IsBackground = true };
             readerThread.Start();
             try
@@ -107,7 +107,7 @@ internal sealed class FastSendLoop
             finally
             {
                 buffer.Close();
-                Results.Close();
+                Results.CloseAndWakeWaiters();
                 readerThread.Join();
             }
         }
@@ -129,7 +129,7 @@ internal sealed class FastSendLoop
         var nextProgressAt = MonotonicClock.Now;
         var lastStepAt = nextProgressAt;
         _lastLoopStallEndedAt = nextProgressAt;
-        var completedBefore = Results.CompletedCount;
+        var completedBefore = Results.StoredOrFailedCount;
         while (!Results.HasSessionEnded && !_isSessionLost)
         {
             if (stop.IsCancellationRequested)
@@ -142,21 +142,21 @@ internal sealed class FastSendLoop
             _lastLoopStallEndedAt = now - lastStepAt > LoopStallThreshold ? now : _lastLoopStallEndedAt;
             lastStepAt = now;
             var isBusy = ReceiveDatagrams(session, sender, now);
-            if (sender.ContiguousOffset > buffer.StartOffset)
+            if (sender.AckedContiguousOffset > buffer.StartOffset)
             {
-                buffer.AdvanceStart(sender.ContiguousOffset);
+                buffer.AdvanceStart(sender.AckedContiguousOffset);
             }
 
-            sender.SetWriteOffset(buffer.EndOffset);
+            sender.SetBufferedEndOffset(buffer.EndOffset);
             sender.Tick(now);
             isBusy |= SendBurst(session, sender, buffer, now);
-            var idleTime = GetIdleTime(sender, now);
+            var idleTime = GetReceiverSilenceDuration(sender, now);
             if (idleTime > MtuBlackHoleTimeout && session.DatagramSize > _options.CandidateDatagramSizes[^1])
             {
                 _isSessionLost = true;
             }
 
-            if (idleTime > _options.IdleTimeout)
+            if (idleTime > _options.ReceiverSilenceTimeout)
             {
                 throw new CommandException(
                     $"{_options.ReceiverDisplayName} says nothing any more: send the same files again later, and what has arrived of them is not sent again."
@@ -172,14 +172,15 @@ internal sealed class FastSendLoop
 
             if (!isBusy)
             {
-                _udpPort.WaitForDatagrams(
-                    MonotonicClock.MicrosecondsUntil(Instant.Min(sender.Deadline, nextProgressAt))
+                _udpSocket.WaitForDatagrams(
+                    MonotonicClock.MicrosecondsUntil(Instant.Min(sender.NextTimerOrSendAt, nextProgressAt))
                 );
             }
         }
 
-        _sessionLossCount = Results.CompletedCount > completedBefore ? 0 : _sessionLossCount + 1;
-        if (_sessionLossCount > MaxSessionLosses && _isSessionLost)
+        _sessionLossesWithoutProgress =
+            Results.StoredOrFailedCount > completedBefore ? 0 : _sessionLossesWithoutProgress + 1;
+        if (_sessionLossesWithoutProgress > MaxSessionLossesWithoutProgress && _isSessionLost)
         {
             throw new CommandException(
                 $"{_options.ReceiverDisplayName} forgets its sessions as fast as it gives them: is something else than 'ordo transfer receive' there?"
@@ -188,14 +189,14 @@ internal sealed class FastSendLoop
 
         Statistics = new FastSendStatistics(
             session.DatagramSize,
-            sender.PacketsSent,
-            sender.ContiguousOffset,
+            sender.SentPacketCount,
+            sender.AckedContiguousOffset,
             sender.RetransmittedBytes,
             sender.SmoothedRttUs
         );
         if (Results.HasSessionEnded)
         {
-            SendFinalAck(session, sender, buffer);
+            AcknowledgeSessionEndedReply(session, sender, buffer);
         }
     }
 
@@ -207,22 +208,22 @@ internal sealed class FastSendLoop
         const int RepeatCount = 3;
         for (var i = 0; i < RepeatCount; i++)
         {
-            var datagram = _udpPort.GetSendBuffer(
-                DatagramHeader.Size + session.SenderCipher.OverheadBytes,
-                _receiverPeer
+            var datagram = _udpSocket.ReserveOutgoingDatagram(
+                DatagramHeader.EncodedSize + session.OutboundCipher.OverheadBytes,
+                _receiverEndPoint
             );
             var number = ClosePacketNumber + (ulong)i;
             new DatagramHeader(DatagramKind.Close, session.Id, number).Write(datagram);
-            session.SenderCipher.Encrypt(datagram, DatagramHeader.Size, number);
+            session.OutboundCipher.Encrypt(datagram, DatagramHeader.EncodedSize, number);
             DatagramHeader.WriteCrc(datagram);
-            _udpPort.Flush();
+            _udpSocket.Flush();
         }
     }
 
     /// <summary>
     /// Tells the receiver once that its last word has arrived; when that is lost, it forgets the session after a while.
     /// </summary>
-    private void SendFinalAck(FastSenderSession session, StreamSender sender, StreamRingBuffer buffer)
+    private void AcknowledgeSessionEndedReply(FastSenderSession session, StreamSender sender, StreamRingBuffer buffer)
     {
         sender.RequestPing();
         SendBurst(session, sender, buffer, MonotonicClock.Now);
@@ -237,36 +238,39 @@ internal sealed class FastSendLoop
             count++;
         }
 
-        _udpPort.Flush();
+        _udpSocket.Flush();
         return count == MaxBurstPackets;
     }
 
     private void SendPacket(FastSenderSession session, OutgoingPacket packet, StreamRingBuffer buffer)
     {
         _frameHeaderWriter.Clear();
-        new DataFrame(packet.LeastUnackedPacketNumber, _ackedReplyCount, packet.AckImmediately, packet.Offset).Write(
-            _frameHeaderWriter
-        );
-        var dataOffset = DatagramHeader.Size + _frameHeaderWriter.Length;
-        var datagram = _udpPort.GetSendBuffer(
-            dataOffset + packet.Size + session.SenderCipher.OverheadBytes,
-            _receiverPeer
+        new DataFrame(
+            packet.LeastUnackedPacketNumber,
+            _ackedReplyCount,
+            packet.AckImmediately,
+            packet.StreamOffset
+        ).WriteHeader(_frameHeaderWriter);
+        var dataOffset = DatagramHeader.EncodedSize + _frameHeaderWriter.Length;
+        var datagram = _udpSocket.ReserveOutgoingDatagram(
+            dataOffset + packet.PayloadSize + session.OutboundCipher.OverheadBytes,
+            _receiverEndPoint
         );
         new DatagramHeader(DatagramKind.Data, session.Id, (ulong)packet.PacketNumber).Write(datagram);
-        _frameHeaderWriter.WrittenSpan.CopyTo(datagram[DatagramHeader.Size..]);
-        buffer.CopyTo(packet.Offset, datagram.Slice(dataOffset, packet.Size));
-        session.SenderCipher.Encrypt(datagram, DatagramHeader.Size, (ulong)packet.PacketNumber);
+        _frameHeaderWriter.WrittenSpan.CopyTo(datagram[DatagramHeader.EncodedSize..]);
+        buffer.CopyTo(packet.StreamOffset, datagram.Slice(dataOffset, packet.PayloadSize));
+        session.OutboundCipher.Encrypt(datagram, DatagramHeader.EncodedSize, (ulong)packet.PacketNumber);
         DatagramHeader.WriteCrc(datagram);
     }
 
     private bool ReceiveDatagrams(FastSenderSession session, StreamSender sender, Instant now)
     {
-        var count = _udpPort.Receive();
+        var count = _udpSocket.ReceiveBatch();
         for (var i = 0; i < count; i++)
         {
-            var datagram = _udpPort.GetReceivedDatagram(i, out var from);
+            var datagram = _udpSocket.GetReceivedDatagram(i, out var from);
             if (
-                from == _receiverPeer
+                from == _receiverEndPoint
                 && DatagramHeader.TryRead(datagram, out var header)
                 && header.SessionId == session.Id
             )
@@ -288,16 +292,16 @@ internal sealed class FastSendLoop
     {
         if (header.Kind == DatagramKind.UnknownSession)
         {
-            var idleTime = GetIdleTime(sender, now);
+            var idleTime = GetReceiverSilenceDuration(sender, now);
             _isSessionLost |=
                 _options.EncryptionKey is null
                 || (idleTime > MinSilenceBeforeSessionReset && idleTime > 2 * sender.ProbeTimeout);
         }
         else if (
             header.Kind == DatagramKind.Ack
-            && session.ReceiverCipher.TryDecrypt(
+            && session.InboundCipher.TryDecrypt(
                 datagram,
-                DatagramHeader.Size,
+                DatagramHeader.EncodedSize,
                 header.PacketNumber,
                 _decryptBuffer,
                 out var body
@@ -311,13 +315,13 @@ internal sealed class FastSendLoop
     }
 
     /// <summary>How long the receiver has said nothing while this side listened.</summary>
-    private TimeSpan GetIdleTime(StreamSender sender, Instant now) =>
-        now - Instant.Max(sender.LastReceivedAt, _lastLoopStallEndedAt);
+    private TimeSpan GetReceiverSilenceDuration(StreamSender sender, Instant now) =>
+        now - Instant.Max(sender.LastAckReceivedAt, _lastLoopStallEndedAt);
 
     private void HandleReplies(in AckFrame ack, StreamSender sender)
     {
         var reader = new ByteReader(ack.EncodedReplies);
-        for (var replyIndex = ack.FirstReplyIndex; reader.Remaining > 0 && !reader.HasFailed; replyIndex++)
+        for (var replyIndex = ack.FirstReplyIndex; reader.RemainingBytes > 0 && !reader.HasFailed; replyIndex++)
         {
             var replyBytes = reader.ReadLengthPrefixedBytes();
             if (

@@ -12,13 +12,13 @@ internal sealed record FastSendOptions(string ReceiverDisplayName)
     public const int StreamBufferSize = 16 << 20;
 
     /// <summary>A network that comes back sooner does not end a transfer.</summary>
-    public static readonly TimeSpan DefaultIdleTimeout = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan DefaultReceiverSilenceTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The key that both sides have; null when there is none.</summary>
-    public TransferKey? EncryptionKey { get; init; }
+    public PreSharedKey? EncryptionKey { get; init; }
 
     /// <summary>How long to wait for a receiver that says nothing.</summary>
-    public TimeSpan IdleTimeout { get; init; } = DefaultIdleTimeout;
+    public TimeSpan ReceiverSilenceTimeout { get; init; } = DefaultReceiverSilenceTimeout;
 
     /// <summary>
     /// Datagram sizes to try, falling: large frames, Ethernet, and any IPv6 link (RFC 8200, §5), each less the headers.

@@ -7,19 +7,19 @@ namespace Ordo.Transfer.Sending.Fast;
 internal sealed record FastSenderSession(
     ulong Id,
     HandshakeResponse HandshakeResponse,
-    DatagramCipher SenderCipher,
-    DatagramCipher ReceiverCipher
+    DatagramCipher OutboundCipher,
+    DatagramCipher InboundCipher
 ) : IDisposable
 {
     public int DatagramSize => HandshakeResponse.AcceptedDatagramSize;
 
     /// <summary>How many bytes of the stream a datagram takes.</summary>
     public int MaxPayloadSize =>
-        DatagramSize - DatagramHeader.Size - DataFrame.MaxHeaderSize - SenderCipher.OverheadBytes;
+        DatagramSize - DatagramHeader.EncodedSize - DataFrame.MaxHeaderSize - OutboundCipher.OverheadBytes;
 
     public void Dispose()
     {
-        SenderCipher.Dispose();
-        ReceiverCipher.Dispose();
+        OutboundCipher.Dispose();
+        InboundCipher.Dispose();
     }
 }

@@ -13,7 +13,7 @@ namespace Ordo.Transfer.Sending.Fast;
 /// own).
 /// </remarks>
 /// <param name="port">The port, which belongs to the calling thread.</param>
-internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOptions options)
+internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, FastSendOptions options)
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(300);
 
@@ -22,8 +22,8 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
     /// </summary>
     private static readonly TimeSpan RejectionGracePeriod = TimeSpan.FromSeconds(2);
 
-    private readonly byte[] _decryptBuffer = new byte[UdpPort.MaxDatagramSize];
-    private readonly Nonce _nonce = Nonce.Read(RandomNumberGenerator.GetBytes(Nonce.Size));
+    private readonly byte[] _decryptBuffer = new byte[UdpSocket.MaxDatagramSize];
+    private readonly Nonce _senderNonce = Nonce.Read(RandomNumberGenerator.GetBytes(Nonce.Size));
     private ulong _nextPacketNumber;
     private string _timeoutReason = "nobody answers";
     private string? _rejectionMessage;
@@ -33,13 +33,13 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
     /// <exception cref="OperationCanceledException">It was ended.</exception>
     public FastSenderSession Run(CancellationToken stop)
     {
-        using var cipher = DatagramCipher.ForHandshake(options.EncryptionKey, _nonce);
+        using var cipher = DatagramCipher.ForHandshake(options.EncryptionKey, _senderNonce);
         var startedAt = MonotonicClock.Now;
         for (var nextSendAt = startedAt; ; )
         {
             stop.ThrowIfCancellationRequested();
             var now = MonotonicClock.Now;
-            if (now - startedAt > options.IdleTimeout)
+            if (now - startedAt > options.ReceiverSilenceTimeout)
             {
                 throw new CommandException(
                     _rejectionMessage
@@ -78,11 +78,11 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
     {
         foreach (var size in options.CandidateDatagramSizes)
         {
-            var datagram = port.GetSendBuffer(size, receiver);
+            var datagram = port.ReserveOutgoingDatagram(size, receiver);
             datagram.Clear();
             var number = _nextPacketNumber++;
             new DatagramHeader(DatagramKind.Handshake, SessionId: 0, number).Write(datagram);
-            new HandshakeRequest(_nonce, options.EncryptionKey is not null).Write(datagram);
+            new HandshakeRequest(_senderNonce, options.EncryptionKey is not null).Write(datagram);
             datagram[HandshakeRequest.BodyOffset] = HandshakeRequest.ProtocolVersion;
             cipher.Encrypt(datagram, HandshakeRequest.BodyOffset, number);
             DatagramHeader.WriteCrc(datagram);
@@ -96,7 +96,7 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
     private FastSenderSession? ReceiveResponses()
     {
         FastSenderSession? session = null;
-        for (int count; (count = port.Receive()) > 0; )
+        for (int count; (count = port.ReceiveBatch()) > 0; )
         {
             for (var i = 0; i < count; i++)
             {
@@ -119,25 +119,25 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
     {
         if (
             header.Kind == DatagramKind.Reject
-            && datagram.Length == DatagramHeader.Size + Nonce.Size + 1
-            && Nonce.Read(datagram[DatagramHeader.Size..]) == _nonce
+            && datagram.Length == DatagramHeader.EncodedSize + Nonce.Size + 1
+            && Nonce.Read(datagram[DatagramHeader.EncodedSize..]) == _senderNonce
         )
         {
-            HandleRejection((RejectionReason)datagram[^1]);
+            HandleRejection((HandshakeRejectionReason)datagram[^1]);
             return session;
         }
 
         if (
             header.Kind != DatagramKind.Accept
             || datagram.Length <= HandshakeResponse.BodyOffset
-            || Nonce.Read(datagram[(DatagramHeader.Size + Nonce.Size)..]) != _nonce
+            || Nonce.Read(datagram[(DatagramHeader.EncodedSize + Nonce.Size)..]) != _senderNonce
         )
         {
             return session;
         }
 
-        var receiverNonce = Nonce.Read(datagram[DatagramHeader.Size..]);
-        var cipher = DatagramCipher.ForReceiver(options.EncryptionKey, _nonce, receiverNonce);
+        var receiverNonce = Nonce.Read(datagram[DatagramHeader.EncodedSize..]);
+        var cipher = DatagramCipher.ForReceiver(options.EncryptionKey, _senderNonce, receiverNonce);
         if (
             !cipher.TryDecrypt(
                 datagram,
@@ -167,14 +167,14 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
         return new FastSenderSession(
             header.SessionId,
             response,
-            DatagramCipher.ForSender(options.EncryptionKey, _nonce, receiverNonce),
+            DatagramCipher.ForSender(options.EncryptionKey, _senderNonce, receiverNonce),
             cipher
         );
     }
 
-    private void HandleRejection(RejectionReason reason)
+    private void HandleRejection(HandshakeRejectionReason reason)
     {
-        if (reason == RejectionReason.Busy)
+        if (reason == HandshakeRejectionReason.Busy)
         {
             _timeoutReason = "the receiver has as many transfers as it may";
             return;
@@ -182,11 +182,11 @@ internal sealed class HandshakeInitiator(UdpPort port, Peer receiver, FastSendOp
 
         _rejectionMessage = reason switch
         {
-            RejectionReason.VersionMismatch =>
+            HandshakeRejectionReason.VersionMismatch =>
                 $"the receiver at {options.ReceiverDisplayName} speaks another version of the fast mode: send with --classic, or bring both to one version.",
-            RejectionReason.KeyRequired =>
+            HandshakeRejectionReason.KeyRequired =>
                 $"the receiver at {options.ReceiverDisplayName} asks for a key: give --key-file, the same as there.",
-            RejectionReason.KeyMismatch =>
+            HandshakeRejectionReason.KeyMismatch =>
                 $"the receiver at {options.ReceiverDisplayName} has no key, or another one: both sides need the same --key-file.",
             _ => _rejectionMessage,
         };

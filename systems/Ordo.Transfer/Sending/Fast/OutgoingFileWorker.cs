@@ -11,7 +11,7 @@ namespace Ordo.Transfer.Sending.Fast;
 /// <param name="wake">Tells the loop that the stream has grown.</param>
 internal sealed class OutgoingFileWorker(
     IReadOnlyList<SendItem> items,
-    SendResults results,
+    FileSendStatusTracker results,
     StreamRingBuffer buffer,
     Action wake
 )
@@ -19,16 +19,16 @@ internal sealed class OutgoingFileWorker(
     /// <summary>
     /// How many files are offered before their turn, so that the receiver's word on them is there when it comes.
     /// </summary>
-    private const int OfferLookahead = 64;
+    private const int MaxFilesOfferedAhead = 64;
 
     /// <summary>How often a file is sent from its start, when it is changed meanwhile.</summary>
-    private const int MaxAttempts = 2;
+    private const int MaxAttemptsForChangingFile = 2;
 
     /// <summary>How much of a file is read at once.</summary>
     private const int ReadSize = 4 * RecordHeader.MaxContentSize;
 
     private readonly byte[] _readBuffer = GC.AllocateUninitializedArray<byte>(ReadSize);
-    private readonly Dictionary<int, FileOffer> _offers = [];
+    private readonly Dictionary<int, FileOffer> _offersByFileIndex = [];
     private readonly RecordWriter _recordWriter = new(buffer, wake);
     private readonly ProgressTracker _progressTracker = new();
     private readonly Queue<(long StreamOffset, int FileIndex)> _unsentEndRecords = new();
@@ -78,12 +78,12 @@ internal sealed class OutgoingFileWorker(
         var next = 0;
         for (var fileIndex = 0; fileIndex < items.Count; fileIndex++)
         {
-            for (; next < Math.Min(items.Count, fileIndex + OfferLookahead); next++)
+            for (; next < Math.Min(items.Count, fileIndex + MaxFilesOfferedAhead); next++)
             {
                 _ = TryOfferFile(next);
             }
 
-            if (_offers.TryGetValue(fileIndex, out var offer) && !SendFileWithRetry(offer))
+            if (_offersByFileIndex.TryGetValue(fileIndex, out var offer) && !SendFileRetryingIfChanged(offer))
             {
                 return false;
             }
@@ -91,7 +91,7 @@ internal sealed class OutgoingFileWorker(
 
         for (var fileIndex = 0; fileIndex < items.Count; fileIndex++)
         {
-            if (!AwaitResultOrResend(fileIndex))
+            if (!AwaitResultAndResendIfCorrupt(fileIndex))
             {
                 return false;
             }
@@ -104,23 +104,23 @@ internal sealed class OutgoingFileWorker(
     /// Waits for the receiver's word on a file that was sent, and sends it once more when it arrived damaged.
     /// </summary>
     /// <returns>False when the stream is closed.</returns>
-    private bool AwaitResultOrResend(int fileIndex)
+    private bool AwaitResultAndResendIfCorrupt(int fileIndex)
     {
         if (
-            !_offers.ContainsKey(fileIndex)
-            || !results.WaitForResult(fileIndex)
+            !_offersByFileIndex.ContainsKey(fileIndex)
+            || !results.WaitForResultAndTakeDigestMismatch(fileIndex)
             || TryOfferFile(fileIndex) is not { } offer
         )
         {
             return true;
         }
 
-        if (!SendFileWithRetry(offer))
+        if (!SendFileRetryingIfChanged(offer))
         {
             return false;
         }
 
-        if (results.WaitForResult(fileIndex))
+        if (results.WaitForResultAndTakeDigestMismatch(fileIndex))
         {
             results.MarkFileFailed(fileIndex, "it arrived damaged twice: is it being changed?");
         }
@@ -131,7 +131,7 @@ internal sealed class OutgoingFileWorker(
     /// <returns>Null when there is nothing to offer.</returns>
     private FileOffer? TryOfferFile(int fileIndex)
     {
-        if (results.IsFileCompleted(fileIndex))
+        if (results.IsFileStoredOrFailed(fileIndex))
         {
             return null;
         }
@@ -141,12 +141,15 @@ internal sealed class OutgoingFileWorker(
             var item = items[fileIndex];
             using var source = SourceFile.Open(item.LocalPath);
             var offer = new FileOffer(fileIndex, item.RemoteName, source.Length, source.ModifiedAtUnixMs);
-            if (results.GetFullySentFileOffer(fileIndex) is { } sent && sent == offer with { Digest = sent.Digest })
+            if (
+                results.GetFullySentFileOffer(fileIndex) is { } sent
+                && sent == offer with { PreviouslySentDigest = sent.PreviouslySentDigest }
+            )
             {
                 offer = sent;
             }
 
-            _offers[fileIndex] = offer;
+            _offersByFileIndex[fileIndex] = offer;
             results.SetFileSize(fileIndex, offer.Size);
             return _recordWriter.Write(offer) ? offer : null;
         }
@@ -159,7 +162,7 @@ internal sealed class OutgoingFileWorker(
 
     /// <summary>Sends a file, and once more from its start when it was changed meanwhile.</summary>
     /// <returns>False when the stream is closed.</returns>
-    private bool SendFileWithRetry(FileOffer offer)
+    private bool SendFileRetryingIfChanged(FileOffer offer)
     {
         for (var attempt = 1; ; attempt++)
         {
@@ -174,7 +177,7 @@ internal sealed class OutgoingFileWorker(
                 return false;
             }
 
-            if (attempt == MaxAttempts)
+            if (attempt == MaxAttemptsForChangingFile)
             {
                 results.MarkFileFailed(
                     offer.FileIndex,
@@ -195,13 +198,13 @@ internal sealed class OutgoingFileWorker(
 
     private SendOutcome SendFileOnce(FileOffer offer)
     {
-        var proceedReply = offer.RequiresReply ? results.WaitForProceedReply(offer.FileIndex) : null;
-        if (results.IsFileCompleted(offer.FileIndex))
+        var proceedReply = offer.RequiresReplyBeforeContent ? results.WaitForProceedReply(offer.FileIndex) : null;
+        if (results.IsFileStoredOrFailed(offer.FileIndex))
         {
             return SendOutcome.Done;
         }
 
-        if (offer.RequiresReply && proceedReply is null)
+        if (offer.RequiresReplyBeforeContent && proceedReply is null)
         {
             return SendOutcome.StreamClosed;
         }
@@ -216,14 +219,14 @@ internal sealed class OutgoingFileWorker(
         catch (CommandException exception)
         {
             results.MarkFileFailed(offer.FileIndex, exception.Message);
-            return InterruptFile(offer, proceedReply) ? SendOutcome.Done : SendOutcome.StreamClosed;
+            return StopFileKeepingReceivedPart(offer, proceedReply) ? SendOutcome.Done : SendOutcome.StreamClosed;
         }
     }
 
     /// <summary>
     /// Ends a file that cannot be read further: the receiver keeps its part, and sees the end by the next record.
     /// </summary>
-    private bool InterruptFile(FileOffer offer, FileReply? proceedReply)
+    private bool StopFileKeepingReceivedPart(FileOffer offer, FileReply? proceedReply)
     {
         if (_currentFileIndex == offer.FileIndex)
         {
@@ -231,8 +234,8 @@ internal sealed class OutgoingFileWorker(
             return true;
         }
 
-        return proceedReply is { StartOffset: > 0 }
-            ? _recordWriter.Write(new BeginFileRecord(offer.FileIndex, proceedReply.StartOffset))
+        return proceedReply is { ResumeOffset: > 0 }
+            ? _recordWriter.Write(new BeginFileRecord(offer.FileIndex, proceedReply.ResumeOffset))
             : AbortFile(offer);
     }
 
@@ -256,17 +259,17 @@ internal sealed class OutgoingFileWorker(
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var position =
-            proceedReply is { StartOffset: > 0 }
-            && proceedReply.StartOffset <= offer.Size
-            && HasMatchingPrefix(source, proceedReply, hash)
-                ? proceedReply.StartOffset
+            proceedReply is { ResumeOffset: > 0 }
+            && proceedReply.ResumeOffset <= offer.Size
+            && HashPrefixAndCompareWithReceiver(source, proceedReply, hash)
+                ? proceedReply.ResumeOffset
                 : 0;
         if (position == 0)
         {
             hash.GetHashAndReset();
         }
 
-        if (!BeginFile(offer, position))
+        if (!WriteBeginFileRecord(offer, position))
         {
             return SendOutcome.StreamClosed;
         }
@@ -293,10 +296,10 @@ internal sealed class OutgoingFileWorker(
             }
         }
 
-        return source.IsUnchanged ? EndFile(offer, hash.GetHashAndReset()) : SendOutcome.FileChanged;
+        return source.IsUnchanged ? WriteEndFileRecord(offer, hash.GetHashAndReset()) : SendOutcome.FileChanged;
     }
 
-    private bool BeginFile(FileOffer offer, long position)
+    private bool WriteBeginFileRecord(FileOffer offer, long position)
     {
         _currentFileIndex = offer.FileIndex;
         var isOpen = _recordWriter.Write(new BeginFileRecord(offer.FileIndex, position));
@@ -304,10 +307,10 @@ internal sealed class OutgoingFileWorker(
         return isOpen;
     }
 
-    private SendOutcome EndFile(FileOffer offer, byte[] digest)
+    private SendOutcome WriteEndFileRecord(FileOffer offer, byte[] digest)
     {
         _currentFileIndex = -1;
-        results.SetFullySentFileOffer(offer.FileIndex, offer with { Digest = digest });
+        results.SetFullySentFileOffer(offer.FileIndex, offer with { PreviouslySentDigest = digest });
         var isOpen = _recordWriter.WriteEndFile(digest);
         DequeueSentEndRecords();
         _unsentEndRecords.Enqueue((_recordWriter.Position, offer.FileIndex));
@@ -324,11 +327,11 @@ internal sealed class OutgoingFileWorker(
     }
 
     /// <summary>Whether what the receiver has is the beginning of this file. Its digest goes on from there.</summary>
-    private bool HasMatchingPrefix(SourceFile source, FileReply proceedReply, IncrementalHash hash)
+    private bool HashPrefixAndCompareWithReceiver(SourceFile source, FileReply proceedReply, IncrementalHash hash)
     {
-        for (var position = 0L; position < proceedReply.StartOffset && !buffer.IsClosed; )
+        for (var position = 0L; position < proceedReply.ResumeOffset && !buffer.IsClosed; )
         {
-            var chunk = _readBuffer.AsSpan(0, (int)Math.Min(ReadSize, proceedReply.StartOffset - position));
+            var chunk = _readBuffer.AsSpan(0, (int)Math.Min(ReadSize, proceedReply.ResumeOffset - position));
             if (!source.TryRead(position, chunk))
             {
                 return false;
@@ -338,6 +341,6 @@ internal sealed class OutgoingFileWorker(
             position += chunk.Length;
         }
 
-        return proceedReply.Digest.Span.SequenceEqual(hash.GetCurrentHash());
+        return proceedReply.ExistingPrefixDigest.Span.SequenceEqual(hash.GetCurrentHash());
     }
 }

@@ -9,22 +9,22 @@ namespace Ordo.Transfer.Sending.Fast;
 /// <param name="wake">Tells the loop that the stream has grown.</param>
 internal sealed class RecordWriter(StreamRingBuffer buffer, Action wake)
 {
-    private readonly ByteWriter _writer = new();
+    private readonly ByteWriter _recordBodyWriter = new();
 
     public long Position { get; private set; }
 
     public bool Write(FileOffer offer)
     {
-        _writer.Clear();
-        offer.Write(_writer);
-        return Write(RecordKind.OfferFile, _writer.WrittenSpan);
+        _recordBodyWriter.Clear();
+        offer.Write(_recordBodyWriter);
+        return Write(RecordKind.OfferFile, _recordBodyWriter.WrittenSpan);
     }
 
     public bool Write(BeginFileRecord record)
     {
-        _writer.Clear();
-        record.Write(_writer);
-        return Write(RecordKind.BeginFile, _writer.WrittenSpan);
+        _recordBodyWriter.Clear();
+        record.Write(_recordBodyWriter);
+        return Write(RecordKind.BeginFile, _recordBodyWriter.WrittenSpan);
     }
 
     /// <summary>Writes bytes of the file.</summary>
@@ -50,12 +50,12 @@ internal sealed class RecordWriter(StreamRingBuffer buffer, Action wake)
 
     public bool Write(RecordKind kind, ReadOnlySpan<byte> body)
     {
-        if (!buffer.WaitForSpace(Position + RecordHeader.Size + body.Length))
+        if (!buffer.WaitForSpace(Position + RecordHeader.EncodedSize + body.Length))
         {
             return false;
         }
 
-        Span<byte> header = stackalloc byte[RecordHeader.Size];
+        Span<byte> header = stackalloc byte[RecordHeader.EncodedSize];
         new RecordHeader(kind, body.Length).Write(header);
         buffer.CopyFrom(Position, header);
         buffer.CopyFrom(Position + header.Length, body);

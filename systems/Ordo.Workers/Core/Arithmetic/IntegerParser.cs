@@ -9,10 +9,10 @@ internal static class IntegerParser
     /// <summary>
     /// In characters, sign included: a primality test of so many takes some ten seconds, and more is rather a mistake.
     /// </summary>
-    public const int MaxLength = 4096;
+    public const int MaxTextLength = 4096;
 
     /// <summary>Reads a number of any size.</summary>
-    /// <returns>False for anything else, and for texts of more than <see cref="MaxLength"/> characters.</returns>
+    /// <returns>False for anything else, and for texts of more than <see cref="MaxTextLength"/> characters.</returns>
     public static bool TryParse(ReadOnlySpan<char> text, out BigInteger number)
     {
         number = default;
@@ -21,7 +21,7 @@ internal static class IntegerParser
     }
 
     /// <summary>Reads a number of 64 bit with a sign.</summary>
-    /// <returns>False for anything else, when out of range, and beyond <see cref="MaxLength"/> characters.</returns>
+    /// <returns>False for anything else, when out of range, and beyond <see cref="MaxTextLength"/> characters.</returns>
     public static bool TryParse(ReadOnlySpan<char> text, out long number)
     {
         number = 0;
@@ -30,7 +30,7 @@ internal static class IntegerParser
     }
 
     /// <summary>Reads a number of 64 bit with a sign, as it stands on the wire.</summary>
-    /// <returns>False for anything else, when out of range, and beyond <see cref="MaxLength"/> characters.</returns>
+    /// <returns>False for anything else, when out of range, and beyond <see cref="MaxTextLength"/> characters.</returns>
     public static bool TryParse(ReadOnlySpan<byte> text, out long number)
     {
         number = 0;
@@ -42,7 +42,7 @@ internal static class IntegerParser
     private static bool HasValidSyntax<T>(ReadOnlySpan<T> text, Func<T, bool> isDigit, T plus, T minus)
         where T : IEquatable<T>
     {
-        if (text.Length is 0 or > MaxLength)
+        if (text.Length is 0 or > MaxTextLength)
         {
             return false;
         }

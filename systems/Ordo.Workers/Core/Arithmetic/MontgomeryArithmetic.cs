@@ -13,7 +13,7 @@ internal readonly struct MontgomeryArithmetic
     public MontgomeryArithmetic(ulong modulus)
     {
         _modulus = modulus;
-        _modulusInverse = ComputeInverse(modulus);
+        _modulusInverse = ComputeInverseModTwoPow64(modulus);
         One = unchecked(0 - modulus) % modulus;
 
         // 2¹²⁸ mod n, which carries a number into the form: doubled once and squared six times, 2⁰ becomes 2⁶⁴, in the
@@ -36,7 +36,7 @@ internal readonly struct MontgomeryArithmetic
     /// <summary>
     /// The inverse modulo 2⁶⁴ by Newton's steps: each doubles the bits that are right, which are five at first.
     /// </summary>
-    public static ulong ComputeInverse(ulong odd)
+    public static ulong ComputeInverseModTwoPow64(ulong odd)
     {
         unchecked
         {

@@ -10,7 +10,7 @@ internal static class TrialDivision
     /// <summary>Every number below that is prime when no prime from here divides it: 61 is the next one.</summary>
     private const ulong ConclusiveUpperBound = 61 * 61;
 
-    private static readonly OddPrime[] OddPrimes = Array.ConvertAll<ulong, OddPrime>(
+    private static readonly OddPrime[] SmallOddPrimes = Array.ConvertAll<ulong, OddPrime>(
         [3, 5, 7, 11, 13, 17, 19, 23, 29, 31, 37, 41, 43, 47, 53, 59],
         prime => new OddPrime(prime)
     );
@@ -18,7 +18,7 @@ internal static class TrialDivision
     /// <summary>
     /// The largest product of the first odd primes in 64 bit, 3 · … · 53: one long division gives all remainders.
     /// </summary>
-    private static readonly BigInteger OddPrimeProduct = 16294579238595022365UL;
+    private static readonly BigInteger SmallOddPrimeProduct = 16294579238595022365UL;
 
     /// <summary>Whether a number is prime; null when trial division does not tell.</summary>
     public static bool? TestPrimality(ulong number)
@@ -28,7 +28,7 @@ internal static class TrialDivision
             return number == 2;
         }
 
-        foreach (var prime in OddPrimes)
+        foreach (var prime in SmallOddPrimes)
         {
             if (prime.Divides(number))
             {
@@ -47,8 +47,8 @@ internal static class TrialDivision
             return true;
         }
 
-        var remainder = (ulong)(number % OddPrimeProduct);
-        foreach (var prime in OddPrimes.AsSpan(0, OddPrimes.Length - 1))
+        var remainder = (ulong)(number % SmallOddPrimeProduct);
+        foreach (var prime in SmallOddPrimes.AsSpan(0, SmallOddPrimes.Length - 1))
         {
             if (prime.Divides(remainder))
             {
@@ -65,7 +65,7 @@ internal static class TrialDivision
     /// </remarks>
     private readonly struct OddPrime(ulong value)
     {
-        private readonly ulong _inverse = MontgomeryArithmetic.ComputeInverse(value);
+        private readonly ulong _inverse = MontgomeryArithmetic.ComputeInverseModTwoPow64(value);
         private readonly ulong _maxQuotient = ulong.MaxValue / value;
 
         public ulong Value { get; } = value;

@@ -10,7 +10,7 @@ namespace Ordo.Workers.Core.Broker;
 /// <param name="echoAll">Whether the clients are shown the requests, too.</param>
 internal sealed class Broker(bool echoAll)
 {
-    private static readonly byte[] Acknowledgment = MessageText.Encode(MessageText.Acknowledgment);
+    private static readonly byte[] AcknowledgmentBytes = MessageText.Encode(MessageText.Acknowledgment);
 
     /// <summary>A message came on client_inputs, the connection and the way back before it.</summary>
     public IEnumerable<BrokerEffect> HandleClientMessage(byte[][] message)
@@ -20,7 +20,7 @@ internal sealed class Broker(bool echoAll)
             yield break;
         }
 
-        yield return new BrokerEffect.ReplyToClient(envelope.Wrap(Acknowledgment));
+        yield return new BrokerEffect.ReplyToClient(envelope.Wrap(AcknowledgmentBytes));
         if (body is not [var line])
         {
             yield break;
@@ -48,7 +48,11 @@ internal sealed class Broker(bool echoAll)
     /// <summary>A message came on worker_outputs.</summary>
     public static IEnumerable<BrokerEffect> HandleWorkerMessage(byte[][] message) =>
         message is [var response] && TryDecodePublishable(response, out var text)
-            ? [new BrokerEffect.PrintLine(MessageText.Sanitize(text)), new BrokerEffect.PublishToClients(response)]
+            ?
+            [
+                new BrokerEffect.PrintLine(MessageText.SanitizeForConsole(text)),
+                new BrokerEffect.PublishToClients(response),
+            ]
             : [];
 
     /// <summary>

@@ -33,7 +33,7 @@ internal static class MessageText
     }
 
     /// <summary>A text of others for a console, on one line and without control characters.</summary>
-    public static string Sanitize(string text) => LineSanitizer.Sanitize(text);
+    public static string SanitizeForConsole(string text) => LineSanitizer.Sanitize(text);
 
     /// <summary>Bytes as Python writes them, such as <c>b'isprime 7'</c>.</summary>
     public static string FormatAsPythonBytes(ReadOnlySpan<byte> bytes)

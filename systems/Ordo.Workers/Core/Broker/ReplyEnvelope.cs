@@ -7,7 +7,7 @@ namespace Ordo.Workers.Core.Broker;
 /// A socket of kind REP keeps them for itself (ZeroMQ RFC 28/REQREP). A REQ peer sends the empty frame, with
 /// ZMQ_REQ_CORRELATE a number before it; the first frame is the connection, which ROUTER adds.
 /// </remarks>
-internal sealed record ReplyEnvelope(byte[][] Frames)
+internal sealed record ReplyEnvelope(byte[][] RoutingFrames)
 {
     /// <summary>
     /// The most frames that are kept: the connection, a number, and a few relays (RFC 28 names no limit).
@@ -37,5 +37,5 @@ internal sealed record ReplyEnvelope(byte[][] Frames)
     }
 
     /// <summary>The message that carries some frames back.</summary>
-    public byte[][] Wrap(params byte[][] body) => [.. Frames, .. body];
+    public byte[][] Wrap(params byte[][] body) => [.. RoutingFrames, .. body];
 }

@@ -4,7 +4,7 @@ using Ordo.Workers.Core.Arithmetic;
 namespace Ordo.Workers.Core.Broker;
 
 /// <summary>
-/// What a worker answers to a line. Numbers may have <see cref="IntegerParser.MaxLength"/> digits.
+/// What a worker answers to a line. Numbers may have <see cref="IntegerParser.MaxTextLength"/> digits.
 /// </summary>
 internal static class WorkerRequestHandler
 {

@@ -13,7 +13,7 @@ internal sealed class BinaryFraming : IRequestFraming
     private readonly Queue<PrimeRequest> _requests = new();
     private int _pendingLength;
 
-    public Instant Deadline => Instant.DistantFuture;
+    public Instant PendingRequestIdleDeadline => Instant.DistantFuture;
 
     public void AppendBytes(ReadOnlySpan<byte> bytes, Instant now)
     {

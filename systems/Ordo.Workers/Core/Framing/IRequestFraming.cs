@@ -10,7 +10,7 @@ internal interface IRequestFraming
     /// <summary>
     /// When the bytes that wait are a request unless more come; <see cref="Instant.DistantFuture"/> if time changes nothing.
     /// </summary>
-    Instant Deadline { get; }
+    Instant PendingRequestIdleDeadline { get; }
 
     /// <summary>Takes the next bytes of the connection.</summary>
     void AppendBytes(ReadOnlySpan<byte> bytes, Instant now);

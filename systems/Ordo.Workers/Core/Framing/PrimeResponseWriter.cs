@@ -27,11 +27,15 @@ internal static class PrimeResponseWriter
     public static ReadOnlySpan<byte> InvalidInputText => "invalid input"u8;
 
     /// <summary>Works out the answer to a request and writes it.</summary>
-    public static void Write(PrimeRequest request, PrimeResponseFormat format, IBufferWriter<byte> output)
+    public static void TestPrimalityAndWrite(
+        PrimeRequest request,
+        PrimeResponseFormat format,
+        IBufferWriter<byte> output
+    )
     {
         if (request.Number is { } number)
         {
-            WriteResult(number, format.IncludeNumber, output);
+            TestAndWritePrimalityText(number, format.IncludeNumber, output);
         }
         else
         {
@@ -44,7 +48,7 @@ internal static class PrimeResponseWriter
         }
     }
 
-    private static void WriteResult(long number, bool includeNumber, IBufferWriter<byte> output)
+    private static void TestAndWritePrimalityText(long number, bool includeNumber, IBufferWriter<byte> output)
     {
         if (includeNumber)
         {

@@ -7,14 +7,14 @@ namespace Ordo.Workers.Core.Framing;
 /// <summary>Numbers as decimal text.</summary>
 /// <remarks>
 /// Existing clients end a number by sending nothing more; so a request is complete at white space, at the end of the
-/// connection, or when nothing more has come for <see cref="IdleTimeout"/>.
+/// connection, or when nothing more has come for <see cref="EndOfRequestIdleTimeout"/>.
 /// </remarks>
 internal sealed class TextFraming : IRequestFraming
 {
     /// <summary>
     /// The least silence that the specification asks for, because each number of such a client waits so long.
     /// </summary>
-    public static readonly TimeSpan IdleTimeout = TimeSpan.FromMilliseconds(10);
+    public static readonly TimeSpan EndOfRequestIdleTimeout = TimeSpan.FromMilliseconds(10);
 
     /// <summary>
     /// The most bytes of a number: 20 hold any of 64 bit with its sign, the others are for zeros in front.
@@ -24,10 +24,11 @@ internal sealed class TextFraming : IRequestFraming
     private readonly byte[] _pendingBytes = new byte[MaxTokenLength];
     private readonly Queue<PrimeRequest> _requests = new();
     private int _pendingLength;
-    private bool _isTooLong;
+    private bool _isTokenTooLong;
     private Instant _lastReceivedAt;
 
-    public Instant Deadline => _pendingLength > 0 ? _lastReceivedAt + IdleTimeout : Instant.DistantFuture;
+    public Instant PendingRequestIdleDeadline =>
+        _pendingLength > 0 ? _lastReceivedAt + EndOfRequestIdleTimeout : Instant.DistantFuture;
 
     public void AppendBytes(ReadOnlySpan<byte> bytes, Instant now)
     {
@@ -44,14 +45,14 @@ internal sealed class TextFraming : IRequestFraming
             }
             else
             {
-                _isTooLong = true;
+                _isTokenTooLong = true;
             }
         }
     }
 
     public void Tick(Instant now)
     {
-        if (now >= Deadline)
+        if (now >= PendingRequestIdleDeadline)
         {
             CompleteInput();
         }
@@ -65,11 +66,11 @@ internal sealed class TextFraming : IRequestFraming
         }
 
         _requests.Enqueue(
-            !_isTooLong && IntegerParser.TryParse(_pendingBytes.AsSpan(0, _pendingLength), out var number)
+            !_isTokenTooLong && IntegerParser.TryParse(_pendingBytes.AsSpan(0, _pendingLength), out var number)
                 ? new PrimeRequest(number)
                 : PrimeRequest.Invalid
         );
-        (_pendingLength, _isTooLong) = (0, false);
+        (_pendingLength, _isTokenTooLong) = (0, false);
     }
 
     public bool TryDequeueRequest([NotNullWhen(true)] out PrimeRequest? request) => _requests.TryDequeue(out request);

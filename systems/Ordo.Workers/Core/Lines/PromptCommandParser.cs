@@ -22,13 +22,13 @@ internal static class PromptCommandParser
             "" => new PromptCommand.Empty(),
             "reverse" => new PromptCommand.Reverse(rest),
             "split" => new PromptCommand.Split(rest),
-            "isprime" => ParseNumbers(rest),
+            "isprime" => ParseIsPrimeCommand(rest),
             "exit" => new PromptCommand.Exit(),
             _ => new PromptCommand.Invalid(UsageMessage),
         };
     }
 
-    private static PromptCommand ParseNumbers(string text)
+    private static PromptCommand ParseIsPrimeCommand(string text)
     {
         var numbers = new List<int>();
         foreach (var token in text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))

@@ -15,7 +15,7 @@ public sealed class KeyStoreTests
     private static readonly TimeSpan TombstoneRetention = TimeSpan.FromHours(1);
     private static readonly IdSpace FourBitSpace = new(4, KeyHashAlgorithm.Sha1);
 
-    private static Gen<StoreEntry> EntryGenerator =>
+    private static Gen<StoreEntry> RandomEntryGenerator =>
         from id in Gen.Choose(0, 15)
         from key in Gen.Elements("a", "b", "c", null)
         from text in Gen.Elements("x", "yy", null)
@@ -30,7 +30,7 @@ public sealed class KeyStoreTests
 
     [Fact]
     public void Store_matches_a_dictionary_model() =>
-        Prop.ForAll(EntryGenerator.ListOf().ToArbitrary(), entries =>
+        Prop.ForAll(RandomEntryGenerator.ListOf().ToArbitrary(), entries =>
             {
                 var store = new KeyStore(TombstoneRetention);
                 var model = new Dictionary<EntryName, StoreEntry>();
@@ -45,7 +45,7 @@ public sealed class KeyStoreTests
                     }
                 }
 
-                Assert.Equal(model.Count, store.Count);
+                Assert.Equal(model.Count, store.EntryCountWithTombstones);
                 Assert.Equal(model.Values.Count(entry => !entry.IsTombstone), store.LiveKeyCount);
                 Assert.Equal(model.Values.Sum(entry => (long)entry.SizeInBytes), store.SizeInBytes);
                 for (var from = 0; from < 16; from++)
@@ -68,7 +68,7 @@ public sealed class KeyStoreTests
 
     [Fact]
     public void Merge_order_does_not_affect_the_result() =>
-        Prop.ForAll(EntryGenerator.ListOf().ToArbitrary(), entries =>
+        Prop.ForAll(RandomEntryGenerator.ListOf().ToArbitrary(), entries =>
             {
                 // Two different states with the same version do not exist.
                 var unique = entries.DistinctBy(entry => (entry.Name, entry.Version)).ToList();
@@ -125,12 +125,12 @@ public sealed class KeyStoreTests
         owner.MergeEntry(tombstone, default);
         var later = default(Instant) + TimeSpan.FromMinutes(50);
         replica.MergeEntry(owner.WithTombstoneAge(owner.Find(name)!, later), later);
-        Assert.Equal(1, replica.Count);
+        Assert.Equal(1, replica.EntryCountWithTombstones);
 
         var end = default(Instant) + TombstoneRetention;
         owner.PurgeTombstones(end);
         replica.PurgeTombstones(end);
-        Assert.Equal((0, 0), (owner.Count, replica.Count));
+        Assert.Equal((0, 0), (owner.EntryCountWithTombstones, replica.EntryCountWithTombstones));
         Assert.True(
             StoreEntry.CreateNextVersion(null, name, "y", 9, owner.MaxPurgedVersionCounter).Version > tombstone.Version
         );
@@ -142,11 +142,11 @@ public sealed class KeyStoreTests
         var random = new SeededRandom(1);
         for (var i = 0; i < 500; i++)
         {
-            var (from, to) = (CreateRandomId(random), CreateRandomId(random));
+            var (from, to) = (CreateRandomRingId(random), CreateRandomRingId(random));
             to = i % 7 == 0 ? from : to;
             var subranges = RangeSplitter.Split(from, to);
             Assert.Equal((from, to), (subranges[0].From, subranges[^1].To));
-            var id = CreateRandomId(random);
+            var id = CreateRandomRingId(random);
             Assert.Equal(
                 id.IsInRange(from, to) ? 1 : 0,
                 subranges.Count(subrange => subrange.From != subrange.To && id.IsInRange(subrange.From, subrange.To))
@@ -158,7 +158,7 @@ public sealed class KeyStoreTests
         }
     }
 
-    private static RingId CreateRandomId(SeededRandom random) =>
+    private static RingId CreateRandomRingId(SeededRandom random) =>
         new(new UInt128(random.NextUInt64(), random.NextUInt64()), (uint)random.NextUInt64());
 
     /// <summary>The start itself is a whole turn away.</summary>

@@ -12,11 +12,11 @@ public sealed class RangeSyncTests
     [Fact]
     public void Syncing_nearly_identical_stores_transfers_only_the_difference()
     {
-        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 2 });
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.FullWidthSha1) { ReplicationFactor = 2 });
         var nodes = StableRingBuilder.Build(ring.World, 2);
         for (var i = 0; i < 10_000; i++)
         {
-            var name = new EntryName(IdSpace.Sha1.HashKey($"key {i}"), $"key {i}");
+            var name = new EntryName(IdSpace.FullWidthSha1.HashKey($"key {i}"), $"key {i}");
             var entry = StoreEntry.CreateNextVersion(null, name, "text", (ulong)i + 1, 0);
             foreach (var node in nodes)
             {
@@ -32,14 +32,16 @@ public sealed class RangeSyncTests
         {
             digestCount += envelope.Message switch
             {
-                CompareRequest request => request.Digests.Count,
-                CompareResponse response => response.Differences.Sum(difference => difference.Summaries?.Count ?? 1),
+                CompareDigestsRequest request => request.Digests.Count,
+                CompareDigestsResponse response => response.Differences.Sum(difference =>
+                    difference.EntrySummaries?.Count ?? 1
+                ),
                 _ => 0,
             };
             transferredCount += envelope.Message switch
             {
-                StoreRequest storeRequest => storeRequest.Entries.Count,
-                FetchResponse fetchResponse => fetchResponse.Entries.Count,
+                StoreEntriesRequest storeRequest => storeRequest.Entries.Count,
+                FetchEntriesResponse fetchResponse => fetchResponse.Entries.Count,
                 _ => 0,
             };
         };
@@ -52,14 +54,14 @@ public sealed class RangeSyncTests
     [Fact]
     public void Empty_node_receives_all_entries_in_bounded_messages()
     {
-        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.Sha1) { ReplicationFactor = 2 });
-        var node = ring.CreateNodes(1)[0];
+        var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.FullWidthSha1) { ReplicationFactor = 2 });
+        var node = ring.CreateStableRing(1)[0];
         for (var i = 0; i < 5_000; i++)
         {
             node.ChordNode.Store.MergeEntry(
                 StoreEntry.CreateNextVersion(
                     null,
-                    new EntryName(IdSpace.Sha1.HashKey($"{i}"), $"{i}"),
+                    new EntryName(IdSpace.FullWidthSha1.HashKey($"{i}"), $"{i}"),
                     new string('x', 1000),
                     (ulong)i + 1,
                     0
@@ -72,9 +74,11 @@ public sealed class RangeSyncTests
         ring.World.Network.OnMessageSent = envelope =>
             largestMessageBytes = Math.Max(
                 largestMessageBytes,
-                envelope.Message is StoreRequest storeRequest ? storeRequest.Entries.Sum(entry => entry.SizeInBytes) : 0
+                envelope.Message is StoreEntriesRequest storeRequest
+                    ? storeRequest.Entries.Sum(entry => entry.SizeInBytes)
+                    : 0
             );
-        var joiner = ring.JoinNode(node);
+        var joiner = ring.AddNodeAndStartJoin(node);
         ring.RunUntilStable();
         Assert.Equal((5_000, 5_000), (node.ChordNode.Store.LiveKeyCount, joiner.ChordNode.Store.LiveKeyCount));
         Assert.InRange(largestMessageBytes, 1, RangeSync.MaxBytesPerMessage);

@@ -6,24 +6,24 @@ namespace Ordo.Chord.Tests.Core.Registry;
 /// <summary>Who is taken for dead, and when.</summary>
 public sealed class FailureDetectorTests
 {
-    private static readonly FailureDetectorOptions Options = new();
+    private static readonly FailureDetectorOptions DefaultDetectorOptions = new();
     private static readonly ProbeOutcome ConnectionFailedOutcome = new ProbeOutcome.ConnectionFailed();
     private static readonly ProbeOutcome TimedOutOutcome = new ProbeOutcome.TimedOut();
 
-    private readonly FailureDetector _detector = new(Options);
-    private RegistryTable _table = RegistryTableTests.CreateTable(5, 2);
+    private readonly FailureDetector _detector = new(DefaultDetectorOptions);
+    private RegistryTable _registryTable = RegistryTableTests.CreateTableWithNodes(5, 2);
     private Instant _now = new(5_000_000);
 
-    public FailureDetectorTests() => _detector.UpdateRegistryTable(_table, _now);
+    public FailureDetectorTests() => _detector.UpdateRegistryTable(_registryTable, _now);
 
-    private RegisteredNode Node => _table.Find(24)!;
+    private RegisteredNode ProbedNode => _registryTable.Find(24)!;
 
     [Fact]
     public void Responsive_node_is_probed_again_after_the_interval()
     {
         Assert.Equal([24, 26], StartDueProbes());
         Assert.Empty(StartDueProbes());
-        Assert.Null(CompleteProbe(new ProbeOutcome.Identified(24)));
+        Assert.Null(CompleteProbe(new ProbeOutcome.RespondedWithId(24)));
         AdvanceTime(0.4);
         Assert.Empty(StartDueProbes());
         AdvanceTime(0.1);
@@ -34,8 +34,8 @@ public sealed class FailureDetectorTests
     public void Node_is_dead_after_two_consecutive_connection_failures()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(ConnectionFailedOutcome));
-        Assert.NotNull(RunProbe(ConnectionFailedOutcome));
+        Assert.Null(WaitForProbeAndComplete(ConnectionFailedOutcome));
+        Assert.NotNull(WaitForProbeAndComplete(ConnectionFailedOutcome));
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class FailureDetectorTests
         for (var i = 0; i < 10; i++)
         {
             ProbeSuccessfully();
-            Assert.Null(RunProbe(ConnectionFailedOutcome));
+            Assert.Null(WaitForProbeAndComplete(ConnectionFailedOutcome));
         }
     }
 
@@ -64,29 +64,29 @@ public sealed class FailureDetectorTests
     {
         for (var i = 0; i < 9; i++)
         {
-            Assert.Null(RunProbe(ConnectionFailedOutcome));
+            Assert.Null(WaitForProbeAndComplete(ConnectionFailedOutcome));
             AdvanceTime(1);
         }
 
         AdvanceTime(1);
-        Assert.NotNull(RunProbe(ConnectionFailedOutcome));
+        Assert.NotNull(WaitForProbeAndComplete(ConnectionFailedOutcome));
     }
 
     [Fact]
     public void Node_is_dead_after_two_consecutive_timeouts()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(TimedOutOutcome, seconds: 2));
+        Assert.Null(WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
         ProbeSuccessfully();
-        Assert.Null(RunProbe(TimedOutOutcome, seconds: 2));
-        Assert.Equal("it does not answer", RunProbe(TimedOutOutcome, seconds: 2));
+        Assert.Null(WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
+        Assert.Equal("it does not answer", WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
     }
 
     [Fact]
     public void Timeout_during_a_local_process_pause_is_ignored()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(TimedOutOutcome, seconds: 2));
+        Assert.Null(WaitForProbeAndComplete(TimedOutOutcome, seconds: 2));
         AdvanceTime(0.1);
         Assert.Contains(24, StartDueProbes());
         AdvanceTime(60);
@@ -97,40 +97,43 @@ public sealed class FailureDetectorTests
     public void Error_response_counts_as_alive()
     {
         ProbeSuccessfully();
-        Assert.Null(RunProbe(ConnectionFailedOutcome));
-        Assert.Null(RunProbe(new ProbeOutcome.RespondedWithoutId()));
-        Assert.Null(RunProbe(ConnectionFailedOutcome));
+        Assert.Null(WaitForProbeAndComplete(ConnectionFailedOutcome));
+        Assert.Null(WaitForProbeAndComplete(new ProbeOutcome.RespondedWithoutId()));
+        Assert.Null(WaitForProbeAndComplete(ConnectionFailedOutcome));
     }
 
     [Fact]
     public void Node_is_dead_when_its_address_reports_a_newly_registered_ID()
     {
-        _table = _table.WithNode(
-            NodeIdGenerator.FromPosition(5, _table.IdGeneratorPosition),
-            Node.Address,
+        _registryTable = _registryTable.WithNode(
+            NodeIdGenerator.FromPosition(5, _registryTable.IdGeneratorPosition),
+            ProbedNode.Address,
             out var newNode
         );
-        _detector.UpdateRegistryTable(_table, _now);
-        Assert.Equal($"the node at its address is {newNode.Id} now", RunProbe(new ProbeOutcome.Identified(newNode.Id)));
+        _detector.UpdateRegistryTable(_registryTable, _now);
+        Assert.Equal(
+            $"the node at its address is {newNode.Id} now",
+            WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(newNode.Id))
+        );
     }
 
     [Fact]
     public void Unexpected_ID_is_tolerated_for_two_seconds()
     {
-        Assert.Null(RunProbe(new ProbeOutcome.Identified(0)));
+        Assert.Null(WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(0)));
         AdvanceTime(1);
-        Assert.Null(RunProbe(new ProbeOutcome.Identified(26)));
+        Assert.Null(WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(26)));
         AdvanceTime(1.1);
-        Assert.Equal("the node at its address is 0 now", RunProbe(new ProbeOutcome.Identified(0)));
+        Assert.Equal("the node at its address is 0 now", WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(0)));
     }
 
     [Fact]
     public void Probe_result_for_a_removed_node_is_ignored()
     {
-        var removedNode = Node;
+        var removedNode = ProbedNode;
         StartDueProbes();
-        _table = _table.WithoutNode(24)!;
-        _detector.UpdateRegistryTable(_table, _now);
+        _registryTable = _registryTable.WithoutNode(24)!;
+        _detector.UpdateRegistryTable(_registryTable, _now);
         Assert.Null(_detector.CompleteProbe(removedNode, ConnectionFailedOutcome, _now));
         Assert.Empty(StartDueProbes());
     }
@@ -138,13 +141,13 @@ public sealed class FailureDetectorTests
     [Fact]
     public void Concurrent_probes_are_limited()
     {
-        var detector = new FailureDetector(Options with { MaxConcurrentProbes = 3 });
-        var table = RegistryTableTests.CreateTable(5, 10);
+        var detector = new FailureDetector(DefaultDetectorOptions with { MaxConcurrentProbes = 3 });
+        var table = RegistryTableTests.CreateTableWithNodes(5, 10);
         detector.UpdateRegistryTable(table, _now);
         var probes = detector.StartDueProbes(_now);
         Assert.Equal(3, probes.Count);
         Assert.Empty(detector.StartDueProbes(_now));
-        detector.CompleteProbe(probes[0], new ProbeOutcome.Identified(probes[0].Id), _now);
+        detector.CompleteProbe(probes[0], new ProbeOutcome.RespondedWithId(probes[0].Id), _now);
         Assert.Single(detector.StartDueProbes(_now));
         detector.UpdateRegistryTable(table.WithoutNode(probes[1].Id)!, _now);
         Assert.Single(detector.StartDueProbes(_now));
@@ -154,14 +157,14 @@ public sealed class FailureDetectorTests
 
     private List<int> StartDueProbes() => [.. _detector.StartDueProbes(_now).Select(node => node.Id)];
 
-    private string? CompleteProbe(ProbeOutcome outcome) => _detector.CompleteProbe(Node, outcome, _now);
+    private string? CompleteProbe(ProbeOutcome outcome) => _detector.CompleteProbe(ProbedNode, outcome, _now);
 
-    private void ProbeSuccessfully() => Assert.Null(RunProbe(new ProbeOutcome.Identified(24)));
+    private void ProbeSuccessfully() => Assert.Null(WaitForProbeAndComplete(new ProbeOutcome.RespondedWithId(24)));
 
     /// <summary>
     /// Waits for the node's turn, within the time in which a process does not count as standing still.
     /// </summary>
-    private string? RunProbe(ProbeOutcome outcome, double seconds = 0)
+    private string? WaitForProbeAndComplete(ProbeOutcome outcome, double seconds = 0)
     {
         while (!StartDueProbes().Contains(24))
         {

@@ -65,8 +65,8 @@ public sealed class NodeIdGeneratorTests
             generator.Next();
         }
 
-        var restored = NodeIdGenerator.FromPosition(5, generator.Position);
-        Assert.Equal(generator.Position, restored.Position);
+        var restored = NodeIdGenerator.FromPosition(5, generator.RandomDrawCount);
+        Assert.Equal(generator.RandomDrawCount, restored.RandomDrawCount);
         Assert.Equal(
             Enumerable.Range(0, 100).Select(_ => generator.Next()).ToList(),
             Enumerable.Range(0, 100).Select(_ => restored.Next()).ToList()

@@ -11,7 +11,7 @@ public sealed class RegistryTableCodecTests
     [InlineData(31, 100)]
     public void Table_round_trips(int bits, int nodeCount)
     {
-        var table = RegistryTableTests.CreateTable(bits, nodeCount);
+        var table = RegistryTableTests.CreateTableWithNodes(bits, nodeCount);
         var decoded = RegistryTableCodec.TryDecode(RegistryTableCodec.Encode(table), out var error);
         Assert.Null(error);
         Assert.NotNull(decoded);
@@ -25,16 +25,16 @@ public sealed class RegistryTableCodecTests
     [Fact]
     public void Detects_every_corrupt_byte_and_wrong_length()
     {
-        var bytes = RegistryTableCodec.Encode(RegistryTableTests.CreateTable(5, 3));
+        var bytes = RegistryTableCodec.Encode(RegistryTableTests.CreateTableWithNodes(5, 3));
         for (var i = 0; i < bytes.Length; i++)
         {
             var corrupt = bytes.ToArray();
             corrupt[i] ^= 0x40;
-            AssertRejected(corrupt);
-            AssertRejected(bytes[..i]);
+            AssertDecodingFails(corrupt);
+            AssertDecodingFails(bytes[..i]);
         }
 
-        AssertRejected([.. bytes, 0]);
+        AssertDecodingFails([.. bytes, 0]);
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class RegistryTableCodecTests
         Assert.Equal("its format is 2 and this program knows 1", error);
     }
 
-    private static void AssertRejected(byte[] bytes)
+    private static void AssertDecodingFails(byte[] bytes)
     {
         Assert.Null(RegistryTableCodec.TryDecode(bytes, out var error));
         Assert.NotNull(error);

@@ -25,7 +25,10 @@ public sealed class RegistryTableTests
 
     [Fact]
     public void Ten_nodes_get_the_expected_IDs() =>
-        Assert.Equal([24, 26, 2, 16, 31, 25, 19, 30, 22, 13], CreateTable(5, 10).Nodes.Select(node => node.Id));
+        Assert.Equal(
+            [24, 26, 2, 16, 31, 25, 19, 30, 22, 13],
+            CreateTableWithNodes(5, 10).Nodes.Select(node => node.Id)
+        );
 
     [Theory]
     [InlineData(5, 24, new[] { 26, 31, 2, 16 })]
@@ -36,14 +39,14 @@ public sealed class RegistryTableTests
     [InlineData(5, 31, new[] { 2, 16 })]
     public void Fingers_are_ordered_and_distinct(int nodeCount, int id, int[] expected)
     {
-        var table = CreateTable(5, nodeCount);
+        var table = CreateTableWithNodes(5, nodeCount);
         Assert.Equal(expected, table.GetFingers(table.Find(id)!).Select(node => node.Id));
     }
 
     [Fact]
     public void Predecessor_wraps_around_zero()
     {
-        var table = CreateTable(5, 5);
+        var table = CreateTableWithNodes(5, 5);
         Assert.Equal(31, table.GetPredecessor(table.Find(2)!).Id);
     }
 
@@ -53,7 +56,7 @@ public sealed class RegistryTableTests
     [InlineData(10)]
     public void Ring_accepts_exactly_one_node_per_ID(int bits)
     {
-        var table = CreateTable(bits, 1 << bits);
+        var table = CreateTableWithNodes(bits, 1 << bits);
         Assert.True(table.IsFull);
         Assert.Equal(Enumerable.Range(0, 1 << bits), table.Nodes.Select(node => node.Id).Order());
         Assert.Throws<InvalidOperationException>(() => table.WithNode(new NodeIdGenerator(bits), "late:1", out _));
@@ -72,11 +75,11 @@ public sealed class RegistryTableTests
                     ? table.WithoutNode(table.Nodes[random.Next(table.Nodes.Count)].Id)!
                     : table.WithNode(generator, $"h:{step + 1}", out _);
             var node = table.Nodes[random.Next(table.Nodes.Count)];
-            Assert.Equal(FindNearestNode(table, node.Id + 1, +1), table.GetSuccessor(node));
-            Assert.Equal(FindNearestNode(table, node.Id - 1, -1), table.GetPredecessor(node));
+            Assert.Equal(FindNearestNodeByLinearScan(table, node.Id + 1, +1), table.GetSuccessor(node));
+            Assert.Equal(FindNearestNodeByLinearScan(table, node.Id - 1, -1), table.GetPredecessor(node));
             var fingers = Enumerable
                 .Range(0, bits)
-                .Select(i => FindNearestNode(table, node.Id + (1 << i), +1))
+                .Select(i => FindNearestNodeByLinearScan(table, node.Id + (1 << i), +1))
                 .Distinct();
             Assert.Equal(fingers, table.GetFingers(node));
         }
@@ -94,7 +97,7 @@ public sealed class RegistryTableTests
     [Fact]
     public void Each_change_increments_the_version_and_leaves_the_old_table_unchanged()
     {
-        var before = CreateTable(5, 3);
+        var before = CreateTableWithNodes(5, 3);
         var after = before.WithoutNode(26)!;
         Assert.Equal((3ul, 4ul), (before.Version, after.Version));
         Assert.NotNull(before.Find(26));
@@ -103,7 +106,7 @@ public sealed class RegistryTableTests
         Assert.Null(after.Find(-1));
     }
 
-    internal static RegistryTable CreateTable(int bits, int nodeCount)
+    internal static RegistryTable CreateTableWithNodes(int bits, int nodeCount)
     {
         var (generator, table) = (new NodeIdGenerator(bits), RegistryTable.CreateEmpty(bits));
         for (var i = 0; i < nodeCount; i++)
@@ -114,7 +117,7 @@ public sealed class RegistryTableTests
         return table;
     }
 
-    private static RegisteredNode FindNearestNode(RegistryTable table, int id, int direction)
+    private static RegisteredNode FindNearestNodeByLinearScan(RegistryTable table, int id, int direction)
     {
         var size = 1 << table.IdBits;
         while (table.Find(((id % size) + size) % size) is null)

@@ -35,13 +35,13 @@ public sealed class RegistryModeTests
             var nodes = new List<SimulatedChordNode>();
             for (var i = 0; i < 4; i++)
             {
-                nodes.Add(ring.World.AddNode(id: CreateRandomId(ring.World)));
+                nodes.Add(ring.World.AddNode(id: CreateRandomRingId(ring.World)));
                 registry.Register(nodes[i]);
             }
 
             ring.RunUntilStable();
-            var keys = ring.SaveKeys(nodes[0], 40);
-            var joiner = ring.World.AddNode(id: CreateRandomId(ring.World));
+            var keys = ring.SaveKeysAndRunUntilStable(nodes[0], 40);
+            var joiner = ring.World.AddNode(id: CreateRandomRingId(ring.World));
             joiner.Host.ExtraLatency = TimeSpan.FromMilliseconds(lagMs);
             registry.Register(joiner, receivesMessages);
             ring.World.Events.ScheduleAfter(TimeSpan.FromSeconds(4), () =>
@@ -76,6 +76,6 @@ public sealed class RegistryModeTests
         }
     }
 
-    private static RingId CreateRandomId(ChordSimulationWorld world) =>
+    private static RingId CreateRandomRingId(ChordSimulationWorld world) =>
         world.Options.IdSpace.NumberToId(world.Random.Next(1 << 16));
 }

@@ -7,13 +7,13 @@ namespace Ordo.Chord.Tests.Core.Rings;
 /// <summary>A ring in simulated time, and what tests ask of it.</summary>
 internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong seed = 1)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SimulatedWaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
 
-    public ChordSimulationWorld World { get; } = new(seed, options ?? new ChordOptions(IdSpace.Sha1));
+    public ChordSimulationWorld World { get; } = new(seed, options ?? new ChordOptions(IdSpace.FullWidthSha1));
 
     /// <summary>What the checkers of the simulator see now; null when nothing is wrong.</summary>
-    public string? RingViolation
+    public string? RingInvariantViolationMessage
     {
         get
         {
@@ -25,20 +25,20 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
     }
 
     /// <summary>Grows a ring by joins.</summary>
-    public List<SimulatedChordNode> CreateNodes(int count)
+    public List<SimulatedChordNode> CreateStableRing(int count)
     {
         var nodes = new List<SimulatedChordNode> { World.AddNode() };
         nodes[0].CreateRing();
         for (var i = 1; i < count; i++)
         {
-            nodes.Add(JoinNode(nodes[0]));
+            nodes.Add(AddNodeAndStartJoin(nodes[0]));
         }
 
         RunUntilStable();
         return nodes;
     }
 
-    public SimulatedChordNode JoinNode(SimulatedChordNode seedNode, RingId? id = null)
+    public SimulatedChordNode AddNodeAndStartJoin(SimulatedChordNode seedNode, RingId? id = null)
     {
         var node = World.AddNode(id: id);
         node.Join(NodeRef.FromAddress(seedNode.Self.Address));
@@ -49,11 +49,11 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
     public void RunUntilStable() =>
         Assert.True(
             World.RunUntil(
-                () => RingViolation is null && World.GetNodes().TrueForAll(node => node.IsOnRing),
-                Timeout,
+                () => RingInvariantViolationMessage is null && World.GetLiveNodes().TrueForAll(node => node.IsOnRing),
+                SimulatedWaitTimeout,
                 PollInterval
             ),
-            RingViolation ?? "somebody is on no ring"
+            RingInvariantViolationMessage ?? "somebody is on no ring"
         );
 
     /// <summary>Does an operation and waits for its outcome.</summary>
@@ -66,12 +66,12 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
     {
         OperationOutcome? outcome = null;
         node.SubmitOperation(kind, key, text, result => outcome = result);
-        World.RunUntil(() => outcome is not null, Timeout, TimeSpan.FromMilliseconds(1));
+        World.RunUntil(() => outcome is not null, SimulatedWaitTimeout, TimeSpan.FromMilliseconds(1));
         return outcome!;
     }
 
     /// <summary>Saves keys and waits until every holder has them.</summary>
-    public List<string> SaveKeys(SimulatedChordNode node, int count)
+    public List<string> SaveKeysAndRunUntilStable(SimulatedChordNode node, int count)
     {
         var keys = new List<string>();
         for (var i = 0; i < count; i++)
@@ -103,9 +103,9 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
         }
     }
 
-    public SimulatedChordNode FindOwner(string key)
+    public SimulatedChordNode FindKeyOwner(string key)
     {
         var owner = new GlobalRingState(World).FindOwner(World.Options.IdSpace.HashKey(key));
-        return World.GetNodes().Find(node => node.Self == owner)!;
+        return World.GetLiveNodes().Find(node => node.Self == owner)!;
     }
 }

@@ -13,7 +13,7 @@ public sealed class CliOptionsTests
         long.MaxValue
     );
     private readonly Option<TimeSpan?> _secondsOption = CliOptions.SecondsOption("--seconds", "How long.", 0.5, 60);
-    private readonly Option<string?> _shellOption = new("--shell")
+    private readonly Option<string?> _validatedShellNameOption = new("--shell")
     {
         CustomParser = CliOptions.CreateValidatingParser(name =>
             name == "bash" ? null : $"The shell must be bash, not '{name}'"
@@ -79,7 +79,7 @@ public sealed class CliOptionsTests
     [Fact]
     public void Rejects_an_invalid_value_with_the_validator_message()
     {
-        Assert.Equal("bash", Parse("--shell", "bash").GetValue(_shellOption));
+        Assert.Equal("bash", Parse("--shell", "bash").GetValue(_validatedShellNameOption));
         Assert.Equal("The shell must be bash, not 'fish'", Assert.Single(Parse("--shell", "fish").Errors).Message);
     }
 
@@ -92,7 +92,11 @@ public sealed class CliOptionsTests
     }
 
     private ParseResult Parse(params string[] arguments) =>
-        new CliCommand("try", "Tries.") { _numberOption, _unboundedNumberOption, _secondsOption, _shellOption }.Parse(
-            arguments
-        );
+        new CliCommand("try", "Tries.")
+        {
+            _numberOption,
+            _unboundedNumberOption,
+            _secondsOption,
+            _validatedShellNameOption,
+        }.Parse(arguments);
 }

@@ -15,14 +15,16 @@ public sealed class ShutdownSignalsTests
         var notifications = 0;
         using var signals = new ShutdownSignals(() => notifications++);
 
-        Assert.False(WouldTerminate(signals));
-        Assert.True(signals.Token.IsCancellationRequested);
+        Assert.False(SendSignalAndCheckIfItTerminates(signals));
+        Assert.True(signals.ShutdownToken.IsCancellationRequested);
 
-        await Eventually.TrueAsync("a later signal is left to the operating system", () => WouldTerminate(signals));
+        await Eventually.TrueAsync("a later signal is left to the operating system", () =>
+            SendSignalAndCheckIfItTerminates(signals)
+        );
         Assert.Equal(1, notifications);
     }
 
-    private static bool WouldTerminate(ShutdownSignals signals)
+    private static bool SendSignalAndCheckIfItTerminates(ShutdownSignals signals)
     {
         var signal = new PosixSignalContext(PosixSignal.SIGHUP);
         signals.HandleSignal(signal);

@@ -19,7 +19,7 @@ internal sealed class CommitSafetyChecker : IStepObserver
         Assert.True(machine.CommitIndex <= machine.LastIndex, $"Member {member.Id} commits beyond its log.");
         while (HighestCommitIndex < machine.CommitIndex)
         {
-            RecordCommit(cluster, machine, HighestCommitIndex + 1);
+            VerifyQuorumAndRecordCommit(cluster, machine, HighestCommitIndex + 1);
         }
 
         for (
@@ -57,17 +57,17 @@ internal sealed class CommitSafetyChecker : IStepObserver
         }
     }
 
-    private void RecordCommit(RaftTestCluster cluster, RaftMachine machine, LogIndex index)
+    private void VerifyQuorumAndRecordCommit(RaftTestCluster cluster, RaftMachine machine, LogIndex index)
     {
         var term = machine.TermAt(index)
             ?? throw new InvalidOperationException($"Entry {index} was committed and cut off unseen.");
         var voters = machine.Membership.Voters.Select(id => cluster[id]).ToList(); // Of whoever says so: a leader counts them by its newest entry.
-        var replicaCount = voters.Count(m => m.Disk.ContainsEntry(index, term));
+        var replicaCount = voters.Count(m => m.Disk.HasEntryInLogOrSnapshot(index, term));
         Assert.True(
             2 * replicaCount > voters.Count,
             $"Entry {index} of term {term} is committed, but only on {replicaCount} disks."
         );
-        foreach (var member in voters.Where(m => !m.Disk.ContainsEntry(index, term)))
+        foreach (var member in voters.Where(m => !m.Disk.HasEntryInLogOrSnapshot(index, term)))
         {
             Assert.False(
                 CouldBeElected(voters, member),

@@ -13,7 +13,7 @@ internal sealed class LogMatchingChecker : IStepObserver
     private readonly Dictionary<
         (LogIndex Index, Term Term),
         (Term PreviousTerm, EntryKind Kind, string Command)
-    > _seenEntries = [];
+    > _seenEntriesByIndexAndTerm = [];
     private readonly Dictionary<MemberId, (LogIndex LastIndex, Term LastTerm)> _lastCheckedEntryByMember = [];
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
@@ -36,10 +36,10 @@ internal sealed class LogMatchingChecker : IStepObserver
     {
         var entry = machine.EntryAt(index);
         var seen = (machine.TermAt(index - 1) ?? default, entry.Kind, Encoding.UTF8.GetString(entry.Command.Span));
-        if (!_seenEntries.TryAdd((index, entry.Term), seen))
+        if (!_seenEntriesByIndexAndTerm.TryAdd((index, entry.Term), seen))
         {
             Assert.True(
-                _seenEntries[(index, entry.Term)] == seen,
+                _seenEntriesByIndexAndTerm[(index, entry.Term)] == seen,
                 $"Entry {index} of term {entry.Term} stands for two things."
             );
         }

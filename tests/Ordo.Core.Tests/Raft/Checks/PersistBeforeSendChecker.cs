@@ -58,7 +58,7 @@ internal sealed class PersistBeforeSendChecker : IStepObserver
         return matchIndex < member.RaftMachine.LastCompactedIndex
             || (
                 entryTerm is { } localTerm
-                && member.Disk.ContainsEntry(matchIndex, localTerm)
+                && member.Disk.HasEntryInLogOrSnapshot(matchIndex, localTerm)
                 && (
                     !isLeader
                     || matchIndex < leader.RaftMachine.LastCompactedIndex

@@ -7,33 +7,33 @@ namespace Ordo.Raft.Tests.Checks;
 /// </summary>
 internal sealed class ReadBarrierChecker(CommitSafetyChecker commitChecker) : IStepObserver
 {
-    private readonly Dictionary<long, LogIndex> _commitIndexByBarrierId = [];
+    private readonly Dictionary<long, LogIndex> _commitIndexAtRequestByBarrierId = [];
 
     /// <summary>How many barriers passed.</summary>
-    public int CompletedCount { get; private set; }
+    public int CompletedBarrierCount { get; private set; }
 
     public void OnReadBarrierRequested(long barrierId) =>
-        _commitIndexByBarrierId.Add(barrierId, commitChecker.HighestCommitIndex);
+        _commitIndexAtRequestByBarrierId.Add(barrierId, commitChecker.HighestCommitIndex);
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
         foreach (var (barrierId, index) in effects.CompletedReadBarriers)
         {
             Assert.True(
-                _commitIndexByBarrierId.Remove(barrierId, out var committed),
+                _commitIndexAtRequestByBarrierId.Remove(barrierId, out var committed),
                 $"Barrier {barrierId} is answered twice or was never asked for."
             );
             Assert.True(
                 index >= committed,
                 $"Barrier {barrierId} holds at {index}, but {committed} was committed when it was asked for."
             );
-            CompletedCount++;
+            CompletedBarrierCount++;
         }
 
         foreach (var barrierId in effects.FailedReadBarriers)
         {
             Assert.True(
-                _commitIndexByBarrierId.Remove(barrierId),
+                _commitIndexAtRequestByBarrierId.Remove(barrierId),
                 $"Barrier {barrierId} is answered twice or was never asked for."
             );
         }

@@ -9,8 +9,8 @@ namespace Ordo.Raft.Tests.Checks;
 /// </summary>
 internal sealed class TotalOrderChecker : IStepObserver
 {
-    private readonly List<string> _appliedCommands = [];
-    private readonly Dictionary<LogIndex, int> _commandCountByIndex = new() { [default] = 0 };
+    private readonly List<string> _longestAppliedCommandSequence = [];
+    private readonly Dictionary<LogIndex, int> _commandCountByAppliedIndex = new() { [default] = 0 };
     private readonly Dictionary<MemberId, LogIndex> _lastCheckedIndexByMember = [];
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
@@ -22,24 +22,24 @@ internal sealed class TotalOrderChecker : IStepObserver
         }
 
         _lastCheckedIndexByMember[member.Id] = member.AppliedIndex;
-        var commonCount = Math.Min(_appliedCommands.Count, member.AppliedCommands.Count);
+        var commonCount = Math.Min(_longestAppliedCommandSequence.Count, member.AppliedCommands.Count);
         for (var index = 0; index < commonCount; index++)
         {
             Assert.True(
-                _appliedCommands[index] == member.AppliedCommands[index],
-                $"Member {member.Id} has {member.AppliedCommands[index]} at place {index}, others {_appliedCommands[index]}."
+                _longestAppliedCommandSequence[index] == member.AppliedCommands[index],
+                $"Member {member.Id} has {member.AppliedCommands[index]} at place {index}, others {_longestAppliedCommandSequence[index]}."
             );
         }
 
         for (var index = commonCount; index < member.AppliedCommands.Count; index++)
         {
-            _appliedCommands.Add(member.AppliedCommands[index]);
+            _longestAppliedCommandSequence.Add(member.AppliedCommands[index]);
         }
 
-        if (!_commandCountByIndex.TryAdd(member.AppliedIndex, member.AppliedCommands.Count))
+        if (!_commandCountByAppliedIndex.TryAdd(member.AppliedIndex, member.AppliedCommands.Count))
         {
             Assert.True(
-                _commandCountByIndex[member.AppliedIndex] == member.AppliedCommands.Count,
+                _commandCountByAppliedIndex[member.AppliedIndex] == member.AppliedCommands.Count,
                 $"Member {member.Id} counts otherwise at entry {member.AppliedIndex}."
             );
         }

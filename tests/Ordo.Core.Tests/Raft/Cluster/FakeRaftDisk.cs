@@ -10,8 +10,8 @@ namespace Ordo.Raft.Tests.Cluster;
 internal sealed class FakeRaftDisk
 {
     private readonly List<RaftEntry> _entries = [];
-    private LogIndex _baseIndex;
-    private Term _baseTerm;
+    private LogIndex _indexBeforeFirstEntry;
+    private Term _termBeforeFirstEntry;
 
     public Term Term { get; private set; }
 
@@ -23,7 +23,7 @@ internal sealed class FakeRaftDisk
     public InMemorySnapshot? Snapshot { get; private set; }
 
     /// <summary>The index of the last entry, snapshot included.</summary>
-    public LogIndex LastIndex => LogIndex.Max(_baseIndex + _entries.Count, SnapshotIndex);
+    public LogIndex LastIndex => LogIndex.Max(_indexBeforeFirstEntry + _entries.Count, SnapshotIndex);
 
     public LogIndex SnapshotIndex => Snapshot?.Index ?? default;
 
@@ -48,8 +48,8 @@ internal sealed class FakeRaftDisk
         Snapshot = snapshot;
         _entries.Clear();
         _entries.AddRange(entries);
-        _baseIndex = snapshot?.Index ?? default;
-        _baseTerm = snapshot?.Term ?? default;
+        _indexBeforeFirstEntry = snapshot?.Index ?? default;
+        _termBeforeFirstEntry = snapshot?.Term ?? default;
     }
 
     /// <summary>A batch is flushed.</summary>
@@ -58,7 +58,7 @@ internal sealed class FakeRaftDisk
         Term = batch.Term;
         VotedFor = batch.VotedFor;
         CommitIndex = LogIndex.Max(CommitIndex, batch.CommitIndex);
-        if (!ContinuesLog(batch))
+        if (!BatchContinuesLog(batch))
         {
             // An installed snapshot took the place of the log: what is on the disk before it belongs to another
             // history, or ends earlier.
@@ -67,15 +67,15 @@ internal sealed class FakeRaftDisk
                 $"A batch behind {batch.PrevLogIndex} does not follow what is on the disk."
             );
             _entries.Clear();
-            _baseIndex = batch.PrevLogIndex;
-            _baseTerm = batch.PrevLogTerm;
+            _indexBeforeFirstEntry = batch.PrevLogIndex;
+            _termBeforeFirstEntry = batch.PrevLogTerm;
         }
 
-        var retainedCount = (int)Math.Max(0, batch.PrevLogIndex - _baseIndex);
+        var retainedCount = (int)Math.Max(0, batch.PrevLogIndex - _indexBeforeFirstEntry);
         _entries.RemoveRange(retainedCount, _entries.Count - retainedCount);
         foreach (var entry in batch.Entries.Span)
         {
-            if (entry.Index > _baseIndex)
+            if (entry.Index > _indexBeforeFirstEntry)
             {
                 _entries.Add(entry);
             }
@@ -94,28 +94,28 @@ internal sealed class FakeRaftDisk
     /// <summary>Frees the log up to an index that the snapshot covers.</summary>
     public void CompactTo(LogIndex index)
     {
-        var count = (int)Math.Min(index - _baseIndex, _entries.Count);
+        var count = (int)Math.Min(index - _indexBeforeFirstEntry, _entries.Count);
         if (count <= 0)
         {
             return;
         }
 
-        _baseTerm = _entries[count - 1].Term;
-        _baseIndex += count;
+        _termBeforeFirstEntry = _entries[count - 1].Term;
+        _indexBeforeFirstEntry += count;
         _entries.RemoveRange(0, count);
     }
 
     /// <summary>
     /// The term of an entry that a restart would find, or null; what the snapshot covers counts as found.
     /// </summary>
-    public bool ContainsEntry(LogIndex index, Term term)
+    public bool HasEntryInLogOrSnapshot(LogIndex index, Term term)
     {
         if (index <= SnapshotIndex)
         {
             return true;
         }
 
-        var position = (int)(index - _baseIndex - 1);
+        var position = (int)(index - _indexBeforeFirstEntry - 1);
         return position >= 0 && position < _entries.Count && _entries[position].Term == term;
     }
 
@@ -130,29 +130,30 @@ internal sealed class FakeRaftDisk
             snapshotTerm,
             GetEntriesAfterSnapshot(snapshotTerm),
             CommitIndex,
-            Snapshot is null ? null : RaftTestMember.ReadMembership(Snapshot)
+            Snapshot is null ? null : RaftTestMember.ReadSnapshotMembership(Snapshot)
         );
     }
 
-    private bool ContinuesLog(PersistBatch batch)
+    private bool BatchContinuesLog(PersistBatch batch)
     {
-        var retainedCount = batch.PrevLogIndex - _baseIndex;
+        var retainedCount = batch.PrevLogIndex - _indexBeforeFirstEntry;
         return retainedCount < 0
             || (
                 retainedCount <= _entries.Count
-                && batch.PrevLogTerm == (retainedCount == 0 ? _baseTerm : _entries[(int)retainedCount - 1].Term)
+                && batch.PrevLogTerm
+                    == (retainedCount == 0 ? _termBeforeFirstEntry : _entries[(int)retainedCount - 1].Term)
             );
     }
 
     private RaftEntry[] GetEntriesAfterSnapshot(Term snapshotTerm)
     {
-        var covered = (int)(SnapshotIndex - _baseIndex);
+        var covered = (int)(SnapshotIndex - _indexBeforeFirstEntry);
         if (covered < 0 || covered > _entries.Count)
         {
             return [];
         }
 
-        var termAtSnapshotIndex = covered == 0 ? _baseTerm : _entries[covered - 1].Term;
+        var termAtSnapshotIndex = covered == 0 ? _termBeforeFirstEntry : _entries[covered - 1].Term;
         return termAtSnapshotIndex == snapshotTerm ? [.. _entries.Skip(covered)] : [];
     }
 }

@@ -12,5 +12,5 @@ internal interface IStepObserver
     void OnReadBarrierRequested(long barrierId) { }
 
     /// <summary>A member restarted from its disk.</summary>
-    void OnRestarted(RaftTestMember member) { }
+    void OnMemberRestarted(RaftTestMember member) { }
 }

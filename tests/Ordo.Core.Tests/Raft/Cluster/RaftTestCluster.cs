@@ -13,16 +13,16 @@ internal sealed class RaftTestCluster
 
     private readonly HashSet<(MemberId From, MemberId To)> _cutLinks = [];
     private readonly IStepObserver[] _observers;
-    private ulong _seed;
+    private ulong _nextMemberSeed;
 
     public RaftTestCluster(IEnumerable<RaftOptions> options, ulong seed, params IStepObserver[] observers)
     {
-        _seed = seed;
+        _nextMemberSeed = seed;
         _observers = observers;
         Members = [.. options.Select(o => new RaftTestMember(o))];
         foreach (var member in Members)
         {
-            member.Start(_seed++);
+            member.StartFromDisk(_nextMemberSeed++);
         }
     }
 
@@ -96,13 +96,13 @@ internal sealed class RaftTestCluster
         return accepted;
     }
 
-    public void DisconnectPeer(RaftTestMember member, MemberId peer)
+    public void NotifyPeerDisconnected(RaftTestMember member, MemberId peer)
     {
         member.RaftMachine.OnPeerDisconnected(peer, member.Now);
         EndStep(member);
     }
 
-    public void ConnectPeer(RaftTestMember member, MemberId peer)
+    public void NotifyPeerConnected(RaftTestMember member, MemberId peer)
     {
         member.RaftMachine.OnPeerConnected(peer);
         EndStep(member);
@@ -128,7 +128,7 @@ internal sealed class RaftTestCluster
         var installed = member.RaftMachine.TryInstallSnapshot(
             snapshot.Index,
             snapshot.Term,
-            RaftTestMember.ReadMembership(snapshot)
+            RaftTestMember.ReadSnapshotMembership(snapshot)
         );
         if (installed)
         {
@@ -143,14 +143,14 @@ internal sealed class RaftTestCluster
     public void FailSnapshotInstall(RaftTestMember member)
     {
         var snapshot = member.PendingSnapshotInstalls.Dequeue();
-        member.RaftMachine.OnSnapshotWriteFailed(snapshot.Index, member.Now);
+        member.RaftMachine.OnIncomingSnapshotWriteFailed(snapshot.Index, member.Now);
         EndStep(member);
     }
 
     /// <summary>The disk does what is wanted with parts of snapshots, up to so many jobs.</summary>
     public void RunSnapshotJobs(RaftTestMember member, int maxJobs = int.MaxValue)
     {
-        for (; maxJobs > 0 && member.SnapshotJobs.TryDequeue(out var job); maxJobs--)
+        for (; maxJobs > 0 && member.PendingSnapshotIoJobs.TryDequeue(out var job); maxJobs--)
         {
             job();
             EndStep(member);
@@ -158,26 +158,26 @@ internal sealed class RaftTestCluster
     }
 
     /// <summary>The disk of a member has no room, or has room again.</summary>
-    public void SetFreeSpace(RaftTestMember member, bool hasFreeSpace)
+    public void SetHasFreeSpace(RaftTestMember member, bool hasFreeSpace)
     {
         member.RaftMachine.OnFreeSpaceChanged(hasFreeSpace, member.Now);
         EndStep(member);
     }
 
     /// <summary>The snapshot that the machine wants is opened; nothing happens without one.</summary>
-    public void OpenSnapshot(RaftTestMember member)
+    public void OpenSnapshotForSending(RaftTestMember member)
     {
         if (member.Disk.Snapshot is { } snapshot)
         {
             member.ShouldOpenSnapshot = false;
-            member.OpenedSnapshot = snapshot;
-            member.RaftMachine.OnSnapshotOpened(snapshot.GetPart(0, 0));
+            member.SnapshotOpenForSending = snapshot;
+            member.RaftMachine.OnOutgoingSnapshotOpened(snapshot.GetPart(0, 0));
             EndStep(member);
         }
     }
 
     /// <summary>Makes the state durable as a snapshot and cuts memory and disk behind it.</summary>
-    public void CompactLog(RaftTestMember member, int retainEntries)
+    public void SnapshotAndCompactLog(RaftTestMember member, int retainEntries)
     {
         if (
             member.AppliedIndex > member.Disk.SnapshotIndex
@@ -205,10 +205,10 @@ internal sealed class RaftTestCluster
 
     public void RestartMember(RaftTestMember member)
     {
-        member.Start(_seed++);
+        member.StartFromDisk(_nextMemberSeed++);
         foreach (var observer in _observers)
         {
-            observer.OnRestarted(member);
+            observer.OnMemberRestarted(member);
         }
 
         EndStep(member);
@@ -216,7 +216,7 @@ internal sealed class RaftTestCluster
 
     private void EndStep(RaftTestMember member)
     {
-        var effects = member.RaftMachine.CollectEffects(diskIdle: member.FlushingBatch is null);
+        var effects = member.RaftMachine.EndStepAndCollectEffects(diskIdle: member.FlushingBatch is null);
         foreach (var observer in _observers)
         {
             observer.OnStepEnded(this, member, effects);
@@ -236,26 +236,26 @@ internal sealed class RaftTestCluster
         }
 
         member.FlushingBatch ??= effects.BatchToPersist;
-        foreach (var (to, offset) in effects.SnapshotReadRequests)
+        foreach (var (to, offset) in effects.SnapshotPartsToRead)
         {
-            var part = member.OpenedSnapshot!.GetPart(
+            var part = member.SnapshotOpenForSending!.GetPart(
                 offset,
-                Math.Min(SnapshotPartBytes, member.OpenedSnapshot.Bytes.Length - (int)offset)
+                Math.Min(SnapshotPartBytes, member.SnapshotOpenForSending.Bytes.Length - (int)offset)
             );
-            member.SnapshotJobs.Enqueue(() => member.RaftMachine.OnSnapshotPartRead(to, part));
+            member.PendingSnapshotIoJobs.Enqueue(() => member.RaftMachine.OnSnapshotPartRead(to, part));
         }
 
         foreach (var part in effects.ReceivedSnapshotParts)
         {
-            member.SnapshotJobs.Enqueue(() =>
+            member.PendingSnapshotIoJobs.Enqueue(() =>
             {
                 member.ReceiveSnapshotPart(part);
                 member.RaftMachine.OnSnapshotPartWritten(part.Index, part.EndOffset);
             });
         }
 
-        member.OpenedSnapshot = effects.ShouldCloseSnapshot ? null : member.OpenedSnapshot;
-        member.ShouldOpenSnapshot |= effects.ShouldOpenSnapshot;
+        member.SnapshotOpenForSending = effects.ShouldCloseOutgoingSnapshot ? null : member.SnapshotOpenForSending;
+        member.ShouldOpenSnapshot |= effects.ShouldOpenOutgoingSnapshot;
         member.RaftMachine.ClearEffects();
         if (!DeferSnapshotJobs)
         {

@@ -28,7 +28,7 @@ internal sealed class RaftTestMember(RaftOptions options)
     public PersistBatch? FlushingBatch { get; set; }
 
     /// <summary>Parts of snapshots to be read or written.</summary>
-    public Queue<Action> SnapshotJobs { get; } = new();
+    public Queue<Action> PendingSnapshotIoJobs { get; } = new();
 
     /// <summary>What has come of the leader's snapshot.</summary>
     public List<SnapshotPart> ReceivedSnapshotParts { get; } = [];
@@ -37,7 +37,7 @@ internal sealed class RaftTestMember(RaftOptions options)
     public Queue<InMemorySnapshot> PendingSnapshotInstalls { get; } = new();
 
     /// <summary>The snapshot that is open for others.</summary>
-    public InMemorySnapshot? OpenedSnapshot { get; set; }
+    public InMemorySnapshot? SnapshotOpenForSending { get; set; }
 
     /// <summary>The machine waits for its snapshot to be opened.</summary>
     public bool ShouldOpenSnapshot { get; set; }
@@ -51,14 +51,14 @@ internal sealed class RaftTestMember(RaftOptions options)
     /// <summary>All commands that the state covers, in order.</summary>
     public IReadOnlyList<string> AppliedCommands => _appliedCommands;
 
-    public void Start(ulong seed)
+    public void StartFromDisk(ulong seed)
     {
         FlushingBatch = null;
-        SnapshotJobs.Clear();
+        PendingSnapshotIoJobs.Clear();
         ReceivedSnapshotParts.Clear();
         PendingSnapshotInstalls.Clear();
         ShouldOpenSnapshot = false;
-        OpenedSnapshot = null;
+        SnapshotOpenForSending = null;
         _appliedCommands.Clear();
         AppliedIndex = default;
         AppliedMembership = null;
@@ -128,7 +128,9 @@ internal sealed class RaftTestMember(RaftOptions options)
                     [
                         $"{Id}",
                         string.Join(' ', _appliedCommands),
-                        .. AppliedMembership is null ? Array.Empty<string>() : [EncodeMembership(AppliedMembership)],
+                        .. AppliedMembership is null
+                            ? Array.Empty<string>()
+                            : [EncodeMembershipAsHex(AppliedMembership)],
                         $"{Id}",
                     ]
                 )
@@ -144,17 +146,17 @@ internal sealed class RaftTestMember(RaftOptions options)
         );
         _appliedCommands.Clear();
         _appliedCommands.AddRange(parts[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
-        AppliedMembership = ReadMembership(snapshot);
+        AppliedMembership = ReadSnapshotMembership(snapshot);
         AppliedIndex = snapshot.Index;
     }
 
     /// <summary>Who took part at the end of a snapshot; null when nobody had come or gone.</summary>
-    public static Membership? ReadMembership(InMemorySnapshot snapshot) =>
+    public static Membership? ReadSnapshotMembership(InMemorySnapshot snapshot) =>
         Encoding.UTF8.GetString(snapshot.Bytes).Split('|') is [_, _, var text, _]
             ? Membership.Read(Convert.FromHexString(text))
             : null;
 
-    private static string EncodeMembership(Membership membership)
+    private static string EncodeMembershipAsHex(Membership membership)
     {
         var writer = new ByteWriter();
         membership.Write(writer);

@@ -9,8 +9,8 @@ namespace Ordo.Raft.Tests.Traces;
 /// </summary>
 internal sealed class PacketFilter
 {
-    private readonly string _from = "*";
-    private readonly string _to = "*";
+    private readonly string _senderIdPattern = "*";
+    private readonly string _receiverIdPattern = "*";
     private readonly string? _messageKind;
     private readonly int _selectedMatchOrdinal;
 
@@ -20,7 +20,7 @@ internal sealed class PacketFilter
         {
             if (arg.Contains("->", StringComparison.Ordinal))
             {
-                (_from, _to) = (arg.Split("->")[0], arg.Split("->")[1]);
+                (_senderIdPattern, _receiverIdPattern) = (arg.Split("->")[0], arg.Split("->")[1]);
             }
             else if (arg[0] == '#')
             {
@@ -40,7 +40,7 @@ internal sealed class PacketFilter
     }
 
     public bool Matches(Packet packet) =>
-        (_from == "*" || _from == packet.From.ToString())
-        && (_to == "*" || _to == packet.To.ToString())
+        (_senderIdPattern == "*" || _senderIdPattern == packet.From.ToString())
+        && (_receiverIdPattern == "*" || _receiverIdPattern == packet.To.ToString())
         && (_messageKind is null || _messageKind == TraceFormatter.Format(packet.Message).Split(' ')[0]);
 }

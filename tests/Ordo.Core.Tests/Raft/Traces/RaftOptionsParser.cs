@@ -34,7 +34,10 @@ internal static class RaftOptionsParser
             "check-quorum" => options with { CheckQuorum = value == "on" },
             "hints" => options with { UseConflictHints = value == "on" },
             "allow-log-loss" => options with { AllowFollowerLogLoss = value == "on" },
-            "election-stagger" => options with { FastElectionStagger = TimeSpan.FromMilliseconds(ParseNumber(value)) },
+            "election-stagger" => options with
+            {
+                LeaderDisconnectElectionStagger = TimeSpan.FromMilliseconds(ParseNumber(value)),
+            },
             "append-bytes" => options with { MaxAppendBytes = ParseNumber(value) },
             "window" => options with { MaxInflightAppends = ParseNumber(value) },
             "persist-bytes" => options with { MaxPersistBatchBytes = ParseNumber(value) },

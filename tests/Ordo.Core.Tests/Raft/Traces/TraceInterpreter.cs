@@ -16,9 +16,9 @@ internal sealed class TraceInterpreter
     /// <summary>
     /// How a line starts that no trace may hold: a checker, an invariant or a command of the script failed.
     /// </summary>
-    public const string FailurePrefix = "FAILS";
+    public const string FailureLinePrefix = "FAILS";
 
-    private const int MaxSteps = 10_000;
+    private const int MaxStepsUntilIdle = 10_000;
 
     private readonly TraceRecorder _traceRecorder = new();
     private readonly List<PacketFilter> _heldPacketFilters = [];
@@ -30,14 +30,14 @@ internal sealed class TraceInterpreter
         _commandHandlers = new(StringComparer.Ordinal)
         {
             ["members"] = CreateCluster,
-            ["disk"] = InitializeDisk,
-            ["tick"] = Tick,
-            ["pause"] = AdvanceClock,
+            ["disk"] = InitializeDiskAndRestartMember,
+            ["tick"] = AdvanceClockAndTickMembers,
+            ["pause"] = AdvanceClockWithoutTick,
             ["timeout"] = FireNextTimer,
             ["heartbeat"] = FireNextTimer,
             ["elect"] = ElectLeader,
             ["propose"] = ProposeCommand,
-            ["barrier"] = args => Cluster.RequestReadBarrier(GetMember(args, 0), ParseNumber(args[1])),
+            ["barrier"] = args => Cluster.RequestReadBarrier(GetMemberFromArgument(args, 0), ParseNumber(args[1])),
             ["transfer"] = TransferLeadership,
             ["change"] = ChangeMembership,
             ["deliver"] = DeliverPackets,
@@ -46,23 +46,30 @@ internal sealed class TraceInterpreter
             ["hold"] = args => _heldPacketFilters.Add(new PacketFilter(args)),
             ["release"] = _ => _heldPacketFilters.Clear(),
             ["settle"] = _ => RunUntilIdle(),
-            ["quietly"] = RunMuted,
+            ["quietly"] = RunCommandWithoutTracing,
             ["network"] = args =>
                 SelectPackets(args)
                     .ForEach(p => _traceRecorder.Write($"{p.From}->{p.To} {TraceFormatter.Format(p.Message)}")),
-            ["persist"] = args => Cluster.CompleteFlush(GetMember(args, 0)),
+            ["persist"] = args => Cluster.CompleteFlush(GetMemberFromArgument(args, 0)),
             ["install"] = CompleteSnapshotInstall,
-            ["fail-install"] = args => Cluster.FailSnapshotInstall(GetMember(args, 0)),
-            ["free-space"] = args => Cluster.SetFreeSpace(GetMember(args, 0), hasFreeSpace: args[1] == "yes"),
-            ["open-snapshot"] = args => Cluster.OpenSnapshot(GetMember(args, 0)),
+            ["fail-install"] = args => Cluster.FailSnapshotInstall(GetMemberFromArgument(args, 0)),
+            ["free-space"] = args =>
+                Cluster.SetHasFreeSpace(GetMemberFromArgument(args, 0), hasFreeSpace: args[1] == "yes"),
+            ["open-snapshot"] = args => Cluster.OpenSnapshotForSending(GetMemberFromArgument(args, 0)),
             ["compact"] = args =>
-                Cluster.CompactLog(GetMember(args, 0), args.Length > 1 ? (int)ParseNumber(args[1]) : 0),
-            ["crash"] = args => Cluster.CrashMember(GetMember(args, 0), flushSurvives: args.Contains("written")),
-            ["restart"] = args => Cluster.RestartMember(GetMember(args, 0)),
+                Cluster.SnapshotAndCompactLog(
+                    GetMemberFromArgument(args, 0),
+                    args.Length > 1 ? (int)ParseNumber(args[1]) : 0
+                ),
+            ["crash"] = args =>
+                Cluster.CrashMember(GetMemberFromArgument(args, 0), flushSurvives: args.Contains("written")),
+            ["restart"] = args => Cluster.RestartMember(GetMemberFromArgument(args, 0)),
             ["cut"] = CutLink,
             ["heal"] = _ => Cluster.HealLinks(),
-            ["link-down"] = args => Cluster.DisconnectPeer(GetMember(args, 0), GetMember(args, 1).Id),
-            ["link-up"] = args => Cluster.ConnectPeer(GetMember(args, 0), GetMember(args, 1).Id),
+            ["link-down"] = args =>
+                Cluster.NotifyPeerDisconnected(GetMemberFromArgument(args, 0), GetMemberFromArgument(args, 1).Id),
+            ["link-up"] = args =>
+                Cluster.NotifyPeerConnected(GetMemberFromArgument(args, 0), GetMemberFromArgument(args, 1).Id),
             ["state"] = TraceMemberStates,
             ["applied"] = TraceAppliedCommands,
         };
@@ -71,20 +78,20 @@ internal sealed class TraceInterpreter
     private RaftTestCluster Cluster =>
         _cluster ?? throw new InvalidOperationException("A script starts with `members`.");
 
-    public string Run(IEnumerable<string> commands)
+    public string RunCommandsAndGetTrace(IEnumerable<string> commands)
     {
         try
         {
             foreach (var command in commands)
             {
-                Run(command.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+                RunCommand(command.Split(' ', StringSplitOptions.RemoveEmptyEntries));
             }
         }
         catch (Exception exception)
             when (exception is RaftInvariantException or InvalidOperationException or Xunit.Sdk.IAssertionException)
         {
             _traceRecorder.IsMuted = false;
-            _traceRecorder.Write($"{FailurePrefix}: {exception.Message}");
+            _traceRecorder.Write($"{FailureLinePrefix}: {exception.Message}");
         }
 
         return _traceRecorder.DrainText();
@@ -95,7 +102,7 @@ internal sealed class TraceInterpreter
     private static TimeSpan ParseDuration(string arg) =>
         TimeSpan.FromMilliseconds(ParseNumber(arg.Replace("ms", "", StringComparison.Ordinal)));
 
-    private void Run(string[] args)
+    private void RunCommand(string[] args)
     {
         if (!_commandHandlers.TryGetValue(args[0], out var handler))
         {
@@ -105,10 +112,11 @@ internal sealed class TraceInterpreter
         handler(args[1..]);
     }
 
-    private RaftTestMember GetMember(string[] args, int index) => Cluster[new MemberId((int)ParseNumber(args[index]))];
+    private RaftTestMember GetMemberFromArgument(string[] args, int index) =>
+        Cluster[new MemberId((int)ParseNumber(args[index]))];
 
-    private IEnumerable<RaftTestMember> GetMembers(string arg) =>
-        arg == "all" ? Cluster.Members.Where(m => m.IsUp) : [GetMember([arg], 0)];
+    private IEnumerable<RaftTestMember> GetMembersFromArgument(string arg) =>
+        arg == "all" ? Cluster.Members.Where(m => m.IsUp) : [GetMemberFromArgument([arg], 0)];
 
     private List<Packet> SelectPackets(string[] args)
     {
@@ -142,9 +150,9 @@ internal sealed class TraceInterpreter
         );
     }
 
-    private void InitializeDisk(string[] args)
+    private void InitializeDiskAndRestartMember(string[] args)
     {
-        var member = GetMember(args, 0);
+        var member = GetMemberFromArgument(args, 0);
         var settings = args[1..].Select(arg => arg.Split('=')).ToDictionary(parts => parts[0], parts => parts[1]);
         var terms = settings.GetValueOrDefault("log", "").Split(',', StringSplitOptions.RemoveEmptyEntries);
         var entries = terms.Select(
@@ -166,9 +174,9 @@ internal sealed class TraceInterpreter
         Cluster.RestartMember(member);
     }
 
-    private void Tick(string[] args)
+    private void AdvanceClockAndTickMembers(string[] args)
     {
-        foreach (var member in GetMembers(args[0]))
+        foreach (var member in GetMembersFromArgument(args[0]))
         {
             member.Now += ParseDuration(args[1]);
             Cluster.TickMember(member);
@@ -178,9 +186,9 @@ internal sealed class TraceInterpreter
     /// <summary>
     /// Time passes for a member that has no turn meanwhile: what arrives next comes before its timers.
     /// </summary>
-    private void AdvanceClock(string[] args)
+    private void AdvanceClockWithoutTick(string[] args)
     {
-        foreach (var member in GetMembers(args[0]))
+        foreach (var member in GetMembersFromArgument(args[0]))
         {
             member.Now += ParseDuration(args[1]);
         }
@@ -189,7 +197,7 @@ internal sealed class TraceInterpreter
     /// <summary>The member's clock jumps to its next timer, which fires.</summary>
     private void FireNextTimer(string[] args)
     {
-        var member = GetMember(args, 0);
+        var member = GetMemberFromArgument(args, 0);
         member.Now = member.RaftMachine.NextTickAt;
         Cluster.TickMember(member);
     }
@@ -215,8 +223,8 @@ internal sealed class TraceInterpreter
 
     private void ProposeCommand(string[] args)
     {
-        var origin = args.Length > 2 ? GetMember(args, 2).Id : GetMember(args, 0).Id;
-        if (!Cluster.TryPropose(GetMember(args, 0), origin, args[1]))
+        var origin = args.Length > 2 ? GetMemberFromArgument(args, 2).Id : GetMemberFromArgument(args, 0).Id;
+        if (!Cluster.TryPropose(GetMemberFromArgument(args, 0), origin, args[1]))
         {
             _traceRecorder.Write($"{args[0]} rejects {args[1]}");
         }
@@ -224,7 +232,12 @@ internal sealed class TraceInterpreter
 
     private void TransferLeadership(string[] args)
     {
-        if (!Cluster.TryTransferLeadership(GetMember(args, 0), args.Length > 1 ? GetMember(args, 1).Id : MemberId.None))
+        if (
+            !Cluster.TryTransferLeadership(
+                GetMemberFromArgument(args, 0),
+                args.Length > 1 ? GetMemberFromArgument(args, 1).Id : MemberId.None
+            )
+        )
         {
             _traceRecorder.Write($"{args[0]} rejects the transfer");
         }
@@ -240,7 +253,7 @@ internal sealed class TraceInterpreter
             );
         if (
             !Cluster.TryChangeMembership(
-                GetMember(args, 0),
+                GetMemberFromArgument(args, 0),
                 new Membership(lists["voters"], lists.GetValueOrDefault("learners"))
             )
         )
@@ -260,32 +273,32 @@ internal sealed class TraceInterpreter
 
     private void CompleteSnapshotInstall(string[] args)
     {
-        if (!Cluster.CompleteSnapshotInstall(GetMember(args, 0)))
+        if (!Cluster.CompleteSnapshotInstall(GetMemberFromArgument(args, 0)))
         {
             _traceRecorder.Write($"{args[0]} was already beyond the snapshot");
         }
     }
 
-    private void RunMuted(string[] args)
+    private void RunCommandWithoutTracing(string[] args)
     {
         _traceRecorder.IsMuted = true;
-        Run(args);
+        RunCommand(args);
         _traceRecorder.IsMuted = false;
     }
 
     private void CutLink(string[] args)
     {
         var endpoints = args[0].Split("->");
-        Cluster.CutLink(GetMember(endpoints, 0).Id, GetMember(endpoints, 1).Id);
+        Cluster.CutLink(GetMemberFromArgument(endpoints, 0).Id, GetMemberFromArgument(endpoints, 1).Id);
         if (args.Contains("both"))
         {
-            Cluster.CutLink(GetMember(endpoints, 1).Id, GetMember(endpoints, 0).Id);
+            Cluster.CutLink(GetMemberFromArgument(endpoints, 1).Id, GetMemberFromArgument(endpoints, 0).Id);
         }
     }
 
     private void TraceMemberStates(string[] args)
     {
-        foreach (var member in args.Length > 0 ? GetMembers(args[0]) : Cluster.Members)
+        foreach (var member in args.Length > 0 ? GetMembersFromArgument(args[0]) : Cluster.Members)
         {
             _traceRecorder.Write(TraceFormatter.Format(member));
         }
@@ -293,7 +306,7 @@ internal sealed class TraceInterpreter
 
     private void TraceAppliedCommands(string[] args)
     {
-        foreach (var member in args.Length > 0 ? GetMembers(args[0]) : Cluster.Members)
+        foreach (var member in args.Length > 0 ? GetMembersFromArgument(args[0]) : Cluster.Members)
         {
             _traceRecorder.Write(
                 $"{member.Id} at {member.AppliedIndex}: {string.Join(' ', member.AppliedCommands)}".TrimEnd()
@@ -306,9 +319,9 @@ internal sealed class TraceInterpreter
     /// </summary>
     private void RunUntilIdle()
     {
-        for (var steps = 0; TryDeliverNextPacket() || FinishDiskWork(); steps++)
+        for (var steps = 0; TryDeliverNextPacket() || TryFinishPendingDiskWork(); steps++)
         {
-            if (steps > MaxSteps)
+            if (steps > MaxStepsUntilIdle)
             {
                 throw new InvalidOperationException("It does not settle.");
             }
@@ -331,7 +344,7 @@ internal sealed class TraceInterpreter
         return true;
     }
 
-    private bool FinishDiskWork()
+    private bool TryFinishPendingDiskWork()
     {
         var worked = false;
         foreach (var member in Cluster.Members.Where(m => m.IsUp))
@@ -350,7 +363,7 @@ internal sealed class TraceInterpreter
 
             if (member.ShouldOpenSnapshot && member.Disk.Snapshot is not null)
             {
-                Cluster.OpenSnapshot(member);
+                Cluster.OpenSnapshotForSending(member);
                 worked = true;
             }
         }

@@ -9,15 +9,15 @@ namespace Ordo.Raft.Tests.Traces;
 /// </summary>
 internal sealed class TraceRecorder : IStepObserver
 {
-    private readonly StringBuilder _text = new();
-    private readonly Dictionary<MemberId, (RaftRole Role, Term Term, MemberId Leader)> _lastRoles = [];
+    private readonly StringBuilder _traceText = new();
+    private readonly Dictionary<MemberId, (RaftRole Role, Term Term, MemberId Leader)> _lastRoleByMember = [];
 
     /// <summary>While set, nothing is written.</summary>
     public bool IsMuted { get; set; }
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
-        WriteRole(member);
+        WriteRoleIfChanged(member);
         foreach (var (to, message) in effects.MessagesToSend)
         {
             var cutSuffix = cluster.IsLinkCut(member.Id, to) ? "   (cut)" : "";
@@ -34,8 +34,8 @@ internal sealed class TraceRecorder : IStepObserver
             Write($"{member.Id} applies {TraceFormatter.Format(entry)}");
         }
 
-        WriteReadBarriers(member, effects);
-        if (effects.ShouldOpenSnapshot)
+        WriteReadBarrierOutcomes(member, effects);
+        if (effects.ShouldOpenOutgoingSnapshot)
         {
             Write($"{member.Id} opens its snapshot");
         }
@@ -46,37 +46,37 @@ internal sealed class TraceRecorder : IStepObserver
         }
     }
 
-    public void OnRestarted(RaftTestMember member) => _lastRoles.Remove(member.Id);
+    public void OnMemberRestarted(RaftTestMember member) => _lastRoleByMember.Remove(member.Id);
 
     /// <summary>A new cluster: what members are is not known yet.</summary>
-    public void ClearRecordedRoles() => _lastRoles.Clear();
+    public void ClearRecordedRoles() => _lastRoleByMember.Clear();
 
     public void Write(string line)
     {
         if (!IsMuted)
         {
-            _text.Append(line).Append('\n');
+            _traceText.Append(line).Append('\n');
         }
     }
 
     /// <summary>What was written since the last call; <c>ok</c> for nothing.</summary>
     public string DrainText()
     {
-        var text = _text.Length == 0 ? "ok\n" : _text.ToString();
-        _text.Clear();
+        var text = _traceText.Length == 0 ? "ok\n" : _traceText.ToString();
+        _traceText.Clear();
         return text;
     }
 
-    private void WriteRole(RaftTestMember member)
+    private void WriteRoleIfChanged(RaftTestMember member)
     {
         var machine = member.RaftMachine;
         var current = (machine.Role, machine.Term, machine.Leader);
-        if (!_lastRoles.TryGetValue(member.Id, out var previous))
+        if (!_lastRoleByMember.TryGetValue(member.Id, out var previous))
         {
             previous = (RaftRole.Follower, machine.Term, MemberId.None);
         }
 
-        _lastRoles[member.Id] = current;
+        _lastRoleByMember[member.Id] = current;
         if (current != previous)
         {
             var leaderSuffix = machine.Role == RaftRole.Follower ? $" of {TraceFormatter.Format(machine.Leader)}" : "";
@@ -84,7 +84,7 @@ internal sealed class TraceRecorder : IStepObserver
         }
     }
 
-    private void WriteReadBarriers(RaftTestMember member, RaftEffects effects)
+    private void WriteReadBarrierOutcomes(RaftTestMember member, RaftEffects effects)
     {
         foreach (var (barrierId, index) in effects.CompletedReadBarriers)
         {

@@ -8,18 +8,18 @@ namespace Ordo.Raft.Tests.Traces;
 /// </summary>
 internal sealed class TraceScript
 {
-    private const string Separator = "----";
+    private const string ExpectedTraceSeparator = "----";
 
-    private readonly List<(string Input, string Expected)> _blocks = [];
+    private readonly List<(string Input, string Expected)> _inputAndExpectedTraceBlocks = [];
 
     public TraceScript(string text)
     {
         foreach (var block in text.ReplaceLineEndings("\n").Split("\n\n", StringSplitOptions.RemoveEmptyEntries))
         {
             var lines = block.Trim('\n').Split('\n');
-            var separatorIndex = Array.IndexOf(lines, Separator);
+            var separatorIndex = Array.IndexOf(lines, ExpectedTraceSeparator);
             var input = separatorIndex < 0 ? lines : lines[..separatorIndex];
-            _blocks.Add(
+            _inputAndExpectedTraceBlocks.Add(
                 (
                     string.Join('\n', input),
                     separatorIndex < 0 ? "" : string.Concat(lines[(separatorIndex + 1)..].Select(l => l + "\n"))
@@ -32,16 +32,16 @@ internal sealed class TraceScript
     /// Runs every block through <paramref name="run"/>, which turns one command into its trace. The result is the whole
     /// script anew.
     /// </summary>
-    public string Replay(Func<IEnumerable<string>, string> run)
+    public string RunAndRenderWithActualTraces(Func<IEnumerable<string>, string> run)
     {
         var text = new StringBuilder();
-        foreach (var (input, _) in _blocks)
+        foreach (var (input, _) in _inputAndExpectedTraceBlocks)
         {
             var commands = input.Split('\n').Where(line => line.Length > 0 && line[0] != '#').ToList();
             text.Append(text.Length > 0 ? "\n" : "").Append(input).Append('\n');
             if (commands.Count > 0)
             {
-                text.Append(Separator).Append('\n').Append(run(commands));
+                text.Append(ExpectedTraceSeparator).Append('\n').Append(run(commands));
             }
         }
 

@@ -26,7 +26,7 @@ public sealed class TraceTests
         var path = Path.Combine(GetScriptDirectory(), script + ".txt");
         var expected = File.ReadAllText(path);
         var interpreter = new TraceInterpreter();
-        var actual = new TraceScript(expected).Replay(interpreter.Run);
+        var actual = new TraceScript(expected).RunAndRenderWithActualTraces(interpreter.RunCommandsAndGetTrace);
         if (Environment.GetEnvironmentVariable("ORDO_REWRITE") == "1")
         {
             File.WriteAllText(path, actual);
@@ -36,7 +36,7 @@ public sealed class TraceTests
             Assert.Equal(expected, actual);
         }
 
-        Assert.DoesNotContain(TraceInterpreter.FailurePrefix, actual, StringComparison.Ordinal);
+        Assert.DoesNotContain(TraceInterpreter.FailureLinePrefix, actual, StringComparison.Ordinal);
     }
 
     private static string GetScriptDirectory([CallerFilePath] string thisFile = "") =>

@@ -7,7 +7,7 @@ namespace Ordo.Storage.Tests;
 internal static class ExternalProgram
 {
     /// <summary>The exit code; null when there is no such program here.</summary>
-    public static int? Run(string program, params string[] arguments)
+    public static int? RunAndGetExitCode(string program, params string[] arguments)
     {
         try
         {

@@ -5,14 +5,14 @@ namespace Ordo.Storage.Tests;
 public sealed class MemoryDiskTests
 {
     [Fact]
-    public void Flushed_data_survives_power_loss() => SeededTestRunner.Run(50, 50, random =>
+    public void Flushed_data_survives_power_loss() => SeededTestRunner.RunForEachSeed(50, 50, random =>
         {
             var disk = new MemoryDisk();
-            using (var file = CreateDurableFile(disk, "file"))
+            using (var file = CreateFileAndFlushDirectory(disk, "file"))
             {
-                file.Write(0, CreateBytes(5000, 1));
+                file.Write(0, CreateRepeatedBytes(5000, 1));
                 file.Flush();
-                file.Write(0, CreateBytes(5000, 2));
+                file.Write(0, CreateRepeatedBytes(5000, 2));
             }
 
             disk.SimulatePowerLoss(random);
@@ -27,11 +27,11 @@ public sealed class MemoryDiskTests
         for (ulong seed = 1; seed <= 300; seed++)
         {
             var disk = new MemoryDisk();
-            using (var file = CreateDurableFile(disk, "file"))
+            using (var file = CreateFileAndFlushDirectory(disk, "file"))
             {
-                file.Write(0, CreateBytes(2048, 1));
+                file.Write(0, CreateRepeatedBytes(2048, 1));
                 file.Flush();
-                file.Write(256, CreateBytes(1024, 2));
+                file.Write(256, CreateRepeatedBytes(1024, 2));
             }
 
             disk.SimulatePowerLoss(new SeededRandom(seed));
@@ -50,12 +50,12 @@ public sealed class MemoryDiskTests
     }
 
     [Fact]
-    public void Later_write_to_the_same_offset_wins_after_a_flush() => SeededTestRunner.Run(50, 50, random =>
+    public void Later_write_to_the_same_offset_wins_after_a_flush() => SeededTestRunner.RunForEachSeed(50, 50, random =>
         {
             var disk = new MemoryDisk();
-            using var file = CreateDurableFile(disk, "file");
-            file.Write(0, CreateBytes(1024, 1));
-            file.Write(0, CreateBytes(1024, 2));
+            using var file = CreateFileAndFlushDirectory(disk, "file");
+            file.Write(0, CreateRepeatedBytes(1024, 1));
+            file.Write(0, CreateRepeatedBytes(1024, 2));
             file.Flush();
             disk.SimulatePowerLoss(random);
             Assert.All(disk.ReadAllBytes("file"), value => Assert.Equal(2, value));
@@ -68,8 +68,8 @@ public sealed class MemoryDiskTests
         for (ulong seed = 1; seed <= 200; seed++)
         {
             var disk = new MemoryDisk();
-            CreateDurableFile(disk, "gone").Dispose();
-            CreateDurableFile(disk, "old").Dispose();
+            CreateFileAndFlushDirectory(disk, "gone").Dispose();
+            CreateFileAndFlushDirectory(disk, "old").Dispose();
             disk.RenameFile("old", "new");
             disk.DeleteFile("gone");
             disk.CreateFile("fresh").Dispose();
@@ -91,9 +91,9 @@ public sealed class MemoryDiskTests
         static byte[] GetContentAfterCrash(ulong seed)
         {
             var disk = new MemoryDisk();
-            using var file = CreateDurableFile(disk, "file");
-            file.Write(0, CreateBytes(100_000, 7));
-            file.Write(50_000, CreateBytes(100_000, 8));
+            using var file = CreateFileAndFlushDirectory(disk, "file");
+            file.Write(0, CreateRepeatedBytes(100_000, 7));
+            file.Write(50_000, CreateRepeatedBytes(100_000, 8));
             disk.SimulatePowerLoss(new SeededRandom(seed));
             return disk.ReadAllBytes("file");
         }
@@ -121,7 +121,7 @@ public sealed class MemoryDiskTests
     public void Data_from_a_failed_flush_is_lost_on_power_loss_despite_later_flushes()
     {
         var disk = new MemoryDisk();
-        using var file = CreateDurableFile(disk, "file");
+        using var file = CreateFileAndFlushDirectory(disk, "file");
         file.Write(0, "one"u8);
         file.Flush();
         file.Write(0, "two"u8);
@@ -137,7 +137,7 @@ public sealed class MemoryDiskTests
     public void Injected_faults_fire_at_the_configured_operation()
     {
         var disk = new MemoryDisk();
-        using var file = CreateDurableFile(disk, "file");
+        using var file = CreateFileAndFlushDirectory(disk, "file");
         disk.InjectWriteFailure(after: 2, partialBytes: 1);
         file.Write(0, "aa"u8);
         file.Write(0, "bb"u8);
@@ -150,7 +150,7 @@ public sealed class MemoryDiskTests
         Assert.Throws<IOException>(disk.FlushDirectory);
         disk.FlushDirectory();
 
-        disk.InjectPermanentFailure(1);
+        disk.InjectFailureUntilRestart(1);
         file.Flush();
         Assert.Throws<IOException>(file.Flush);
         Assert.Throws<IOException>(() => disk.DeleteFile("file"));
@@ -163,21 +163,21 @@ public sealed class MemoryDiskTests
     public void Full_disk_writes_partially_and_deletion_frees_space()
     {
         var disk = new MemoryDisk(capacityBytes: 100);
-        using var file = CreateDurableFile(disk, "file");
-        file.Write(0, CreateBytes(60, 1));
+        using var file = CreateFileAndFlushDirectory(disk, "file");
+        file.Write(0, CreateRepeatedBytes(60, 1));
         Assert.Equal(40, disk.FreeBytes);
-        using var other = CreateDurableFile(disk, "other");
-        Assert.Throws<DiskFullException>(() => other.Write(0, CreateBytes(50, 2)));
+        using var other = CreateFileAndFlushDirectory(disk, "other");
+        Assert.Throws<DiskFullException>(() => other.Write(0, CreateRepeatedBytes(50, 2)));
         Assert.Equal((40, 0), (disk.ReadAllBytes("other").Length, disk.FreeBytes));
-        file.Write(0, CreateBytes(60, 3));
+        file.Write(0, CreateRepeatedBytes(60, 3));
         disk.DeleteFile("file");
-        other.Write(0, CreateBytes(100, 2));
-        Assert.Throws<DiskFullException>(() => other.Write(500, CreateBytes(1, 2)));
+        other.Write(0, CreateRepeatedBytes(100, 2));
+        Assert.Throws<DiskFullException>(() => other.Write(500, CreateRepeatedBytes(1, 2)));
         Assert.Equal(100, other.Length);
     }
 
     [Fact]
-    public void Sparse_buffer_matches_a_plain_array() => SeededTestRunner.Run(100, 100, random =>
+    public void Sparse_buffer_matches_a_plain_array() => SeededTestRunner.RunForEachSeed(100, 100, random =>
         {
             var sparse = new SparseBuffer();
             var expected = Array.Empty<byte>();
@@ -192,7 +192,7 @@ public sealed class MemoryDiskTests
                 }
 
                 var offset = random.Next(20_000);
-                var bytes = CreateBytes(random.Next(6000), (byte)random.Next(3));
+                var bytes = CreateRepeatedBytes(random.Next(6000), (byte)random.Next(3));
                 sparse.Write(offset, bytes);
                 Array.Resize(ref expected, Math.Max(expected.Length, offset + bytes.Length));
                 bytes.CopyTo(expected, offset);
@@ -202,12 +202,12 @@ public sealed class MemoryDiskTests
             Assert.Equal(expected, sparse.Copy().ToArray());
         });
 
-    private static IDiskFile CreateDurableFile(MemoryDisk disk, string name)
+    private static IDiskFile CreateFileAndFlushDirectory(MemoryDisk disk, string name)
     {
         var file = disk.CreateFile(name);
         disk.FlushDirectory();
         return file;
     }
 
-    private static byte[] CreateBytes(int length, byte value) => [.. Enumerable.Repeat(value, length)];
+    private static byte[] CreateRepeatedBytes(int length, byte value) => [.. Enumerable.Repeat(value, length)];
 }

@@ -14,20 +14,20 @@ public sealed class PosixDiskTests
     {
         using var directory = new TempDirectory();
         var disk = new PosixDisk(directory.Path);
-        using (var log = TestLog.Open(disk, MediumSizeWalOptions))
+        using (var log = WalTestHelpers.OpenLog(disk, MediumSizeWalOptions))
         {
             for (ulong number = 1; number <= 1000; number++)
             {
-                var position = TestLog.Append(log, TestLog.CreatePayload(number, 1000));
-                log.PreallocateSpareSegment();
+                var position = WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(number, 1000));
+                log.PreallocateSpareSegmentChunk();
                 log.ReleaseSegmentsBefore(position.SegmentGeneration - 1);
             }
 
             Assert.InRange(log.SegmentCount, 1, 2);
         }
 
-        var recovered = TestLog.RecoverRecords(disk, MediumSizeWalOptions);
-        TestLog.AssertRecords(recovered, recovered[0].Number, 1000, payloadBytes: 1000);
+        var recovered = WalTestHelpers.RecoverRecords(disk, MediumSizeWalOptions);
+        WalTestHelpers.AssertRecoveredRecordRange(recovered, recovered[0].RecordNumber, 1000, payloadBytes: 1000);
         Assert.InRange(disk.ListFiles().Count, 2, 4);
     }
 
@@ -36,10 +36,10 @@ public sealed class PosixDiskTests
     {
         using var directory = new TempDirectory();
         var disk = new PosixDisk(directory.Path);
-        var abandoned = TestLog.Open(disk, MediumSizeWalOptions);
-        TestLog.Append(abandoned, TestLog.CreatePayload(1));
-        abandoned.Write(TestLog.CreatePayload(2));
-        TestLog.AssertRecords(TestLog.RecoverRecords(disk, MediumSizeWalOptions), 1, 2);
+        var abandoned = WalTestHelpers.OpenLog(disk, MediumSizeWalOptions);
+        WalTestHelpers.WriteAndFlushRecord(abandoned, WalTestHelpers.CreatePayload(1));
+        abandoned.Write(WalTestHelpers.CreatePayload(2));
+        WalTestHelpers.AssertRecoveredRecordRange(WalTestHelpers.RecoverRecords(disk, MediumSizeWalOptions), 1, 2);
         abandoned.Dispose();
     }
 
@@ -72,13 +72,13 @@ public sealed class PosixDiskTests
         var disk = new PosixDisk(directory.Path);
         AtomicFile.Save(disk, "identity", [1]);
         AtomicFile.Save(disk, "identity", [2]);
-        var state = TestLog.CreatePayload(1, 1_000_000);
-        var store = SnapshotStore.Open(disk, TestLog.Identity);
+        var state = WalTestHelpers.CreatePayload(1, 1_000_000);
+        var store = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity);
         store.Save(4, 1, writer => writer.Write(state));
         store.Save(5, 1, writer => writer.Write(state));
 
         Assert.Equal([2], AtomicFile.TryLoad(disk, "identity"));
-        using var reader = SnapshotStore.Open(disk, TestLog.Identity).TryOpenLatest()!;
+        using var reader = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).TryOpenLatest()!;
         var buffer = new byte[state.Length];
         Assert.Equal(state.Length, reader.Read(0, buffer));
         Assert.Equal(state, buffer);
@@ -112,10 +112,10 @@ public sealed class PosixDiskTests
 
         using (StorageLock.Acquire(new PosixDisk(directory.Path)))
         {
-            Assert.Equal(1, ExternalProgram.Run("flock", "--nonblock", file, "true"));
+            Assert.Equal(1, ExternalProgram.RunAndGetExitCode("flock", "--nonblock", file, "true"));
         }
 
-        Assert.Equal(0, ExternalProgram.Run("flock", "--nonblock", file, "true"));
+        Assert.Equal(0, ExternalProgram.RunAndGetExitCode("flock", "--nonblock", file, "true"));
     }
 
     [Fact]
@@ -123,24 +123,24 @@ public sealed class PosixDiskTests
     public void Log_resumes_on_a_full_file_system_after_segments_are_released()
     {
         using var directory = new TempDirectory();
-        using var mount = SmallFileSystem.TryMount(directory.Path, "512k");
+        using var mount = SizeLimitedTmpfsMount.TryMount(directory.Path, "512k");
         Prerequisite.Require(mount is not null, "permission to mount a file system");
         var disk = new PosixDisk(directory.Path);
-        using var log = TestLog.Open(disk, MediumSizeWalOptions);
+        using var log = WalTestHelpers.OpenLog(disk, MediumSizeWalOptions);
         while (log.TryEnsureCapacity(1000))
         {
-            TestLog.Append(log, new byte[1000]);
+            WalTestHelpers.WriteAndFlushRecord(log, new byte[1000]);
         }
 
-        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegment());
+        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegmentChunk());
         Assert.InRange(log.DiskUsageBytes, 3 * 128 * 1024, 4 * 128 * 1024);
-        var store = SnapshotStore.Open(disk, TestLog.Identity);
+        var store = SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity);
         Assert.Throws<DiskFullException>(() => store.Save(1, 1, writer => writer.Write(new byte[1_000_000])));
         Assert.All(disk.ListFiles(), name => Assert.StartsWith("wal-", name));
 
         log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
         Assert.True(log.TryEnsureCapacity(1000));
-        TestLog.Append(log, new byte[1000]);
+        WalTestHelpers.WriteAndFlushRecord(log, new byte[1000]);
     }
 
     [Fact]
@@ -148,7 +148,7 @@ public sealed class PosixDiskTests
     public void Write_to_a_full_file_system_throws_DiskFullException()
     {
         using var directory = new TempDirectory();
-        using var mount = SmallFileSystem.TryMount(directory.Path, "64k");
+        using var mount = SizeLimitedTmpfsMount.TryMount(directory.Path, "64k");
         Prerequisite.Require(mount is not null, "permission to mount a file system");
         var disk = new PosixDisk(directory.Path);
         using var file = disk.CreateFile("large");
@@ -210,13 +210,13 @@ public sealed class PosixDiskTests
         Assert.Equal(5, file.Length);
     }
 
-    private sealed class SmallFileSystem(string path) : IDisposable
+    private sealed class SizeLimitedTmpfsMount(string path) : IDisposable
     {
-        public static SmallFileSystem? TryMount(string path, string size) =>
-            ExternalProgram.Run("mount", "-t", "tmpfs", "-o", $"size={size}", "none", path) == 0
-                ? new SmallFileSystem(path)
+        public static SizeLimitedTmpfsMount? TryMount(string path, string size) =>
+            ExternalProgram.RunAndGetExitCode("mount", "-t", "tmpfs", "-o", $"size={size}", "none", path) == 0
+                ? new SizeLimitedTmpfsMount(path)
                 : null;
 
-        public void Dispose() => ExternalProgram.Run("umount", "--lazy", path);
+        public void Dispose() => ExternalProgram.RunAndGetExitCode("umount", "--lazy", path);
     }
 }

@@ -20,11 +20,11 @@ public sealed class AtomicFileTests
     }
 
     [Fact]
-    public void Crash_leaves_the_old_or_the_new_content() => SeededTestRunner.Run(300, 300, random =>
+    public void Crash_leaves_the_old_or_the_new_content() => SeededTestRunner.RunForEachSeed(300, 300, random =>
         {
             var disk = new MemoryDisk();
             AtomicFile.Save(disk, "boot", "old"u8);
-            disk.InjectPermanentFailure(random.Next(8));
+            disk.InjectFailureUntilRestart(random.Next(8));
             var saved = TrySave(disk, "new"u8);
             disk.SimulatePowerLoss(random);
             var loaded = AtomicFile.TryLoad(disk, "boot")!;
@@ -70,7 +70,7 @@ public sealed class AtomicFileTests
     {
         var disk = new MemoryDisk();
         var bytes = new byte[100];
-        new FilePrefix(FilePrefix.AtomicFilePrefix.Magic, 3).Write(bytes);
+        new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 3).Write(bytes);
         disk.SetFileContent("boot", bytes);
         Assert.Equal(3U, Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot")).FoundVersion);
     }

@@ -5,10 +5,10 @@ public sealed class LogInspectorTests
     [Fact]
     public void Dump_lists_segments_records_and_the_end_without_writing()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 100);
-        var operationsBefore = disk.OperationCount;
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
+        var operationsBefore = disk.MutatingOperationCount;
         var items = LogInspector.Read(disk).ToList();
-        Assert.Equal(operationsBefore, disk.OperationCount);
+        Assert.Equal(operationsBefore, disk.MutatingOperationCount);
         Assert.Equal(2, items.OfType<ScannedSegment>().Count());
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (ulong)i),
@@ -18,14 +18,17 @@ public sealed class LogInspectorTests
             Assert.Equal(record.RecordNumber - 1, record.LastFlushedRecordNumber)
         );
         var secondSegment = items.OfType<ScannedSegment>().Last();
-        Assert.Equal(new ScannedSegment("wal-0000000000000002.log", TestLog.Identity, 2, 57, 4096), secondSegment);
+        Assert.Equal(
+            new ScannedSegment("wal-0000000000000002.log", WalTestHelpers.SampleStorageIdentity, 2, 57, 4096),
+            secondSegment
+        );
         Assert.Equal(new LogEndItem("wal-0000000000000002.log", 64 + (44 * 72), 101, 0, false), items[^1]);
     }
 
     [Fact]
     public void Dump_reports_a_torn_tail()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 3);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 3);
         disk.FlipBits("wal-0000000000000001.log", 64 + (2 * 72) + 50, 1);
         Assert.Equal(
             new LogEndItem("wal-0000000000000001.log", 64 + (2 * 72), 3, 72, true),
@@ -36,7 +39,7 @@ public sealed class LogInspectorTests
     [Fact]
     public void Dump_lists_valid_records_and_then_the_corruption()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 100);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
         disk.FlipBits("wal-0000000000000001.log", 64 + (9 * 72) + 50, 1);
         var items = LogInspector.Read(disk).ToList();
         Assert.Equal(9, items.OfType<ScannedRecord>().Count());
@@ -48,7 +51,7 @@ public sealed class LogInspectorTests
     [Fact]
     public void Dump_lists_the_segments_before_a_corrupt_header()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 100);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
         disk.FlipBits("wal-0000000000000002.log", 20, 1);
         var items = LogInspector.Read(disk).ToList();
         Assert.Equal(56, items.OfType<ScannedRecord>().Count());

@@ -10,7 +10,7 @@ public sealed class WalCrashTests
 {
     [Fact]
     public void Random_crashes_lose_no_flushed_records_and_add_none() =>
-        SeededTestRunner.Run(
+        SeededTestRunner.RunForEachSeed(
             TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 3000),
             TestRun.ChooseRoundCountByTier(defaultTier: 500, higherTiers: 1000),
             random => new CrashScenario(random).Run()
@@ -21,22 +21,22 @@ public sealed class WalCrashTests
         private readonly MemoryDisk _disk = new();
 
         /// <summary>The records that must be there: flushed and not released.</summary>
-        private readonly SortedDictionary<ulong, byte[]> _flushedPayloads = [];
+        private readonly SortedDictionary<ulong, byte[]> _flushedPayloadsByRecordNumber = [];
 
         /// <summary>Where flushed records went, to know what a release frees.</summary>
         private readonly Dictionary<ulong, ulong> _segmentGenerationByRecord = [];
 
-        private ulong _lastRecordNumber;
-        private byte[]? _inFlightPayload;
+        private ulong _lastFlushedRecordNumber;
+        private byte[]? _unflushedPayload;
 
         public void Run()
         {
             for (var run = 0; run < 6; run++)
             {
-                _disk.InjectPermanentFailure(random.Next(400));
+                _disk.InjectFailureUntilRestart(random.Next(400));
                 try
                 {
-                    using var log = TestLog.Open(_disk, out var recovered);
+                    using var log = WalTestHelpers.OpenLog(_disk, out var recovered);
                     AssertRecovered(recovered);
                     RunRandomOperations(log);
                 }
@@ -45,14 +45,14 @@ public sealed class WalCrashTests
                     // The disk stopped in the middle of something.
                 }
 
-                Crash();
+                SimulateKillOrPowerLoss();
             }
 
-            using var finalLog = TestLog.Open(_disk, out var finalRecords);
+            using var finalLog = WalTestHelpers.OpenLog(_disk, out var finalRecords);
             AssertRecovered(finalRecords);
         }
 
-        private void Crash()
+        private void SimulateKillOrPowerLoss()
         {
             switch (random.Next(3))
             {
@@ -67,36 +67,39 @@ public sealed class WalCrashTests
 
         private void AssertRecovered(List<RecoveredRecord> recovered)
         {
-            var expected = recovered.Count > 0 ? recovered[0].Number : _lastRecordNumber + 1;
-            if (_flushedPayloads.Count > 0)
+            var expected = recovered.Count > 0 ? recovered[0].RecordNumber : _lastFlushedRecordNumber + 1;
+            if (_flushedPayloadsByRecordNumber.Count > 0)
             {
-                Assert.True(expected <= _flushedPayloads.Keys.First(), "A flushed record is missing at the start.");
+                Assert.True(
+                    expected <= _flushedPayloadsByRecordNumber.Keys.First(),
+                    "A flushed record is missing at the start."
+                );
             }
 
             foreach (var record in recovered)
             {
-                Assert.Equal(expected++, record.Number);
-                if (record.Number > _lastRecordNumber)
+                Assert.Equal(expected++, record.RecordNumber);
+                if (record.RecordNumber > _lastFlushedRecordNumber)
                 {
-                    Assert.Equal(_lastRecordNumber + 1, record.Number);
-                    Assert.Equal(_inFlightPayload, record.Payload);
-                    TrackFlushedRecord(record.Number, record.SegmentGeneration, record.Payload);
+                    Assert.Equal(_lastFlushedRecordNumber + 1, record.RecordNumber);
+                    Assert.Equal(_unflushedPayload, record.Payload);
+                    TrackFlushedRecord(record.RecordNumber, record.SegmentGeneration, record.Payload);
                 }
-                else if (_flushedPayloads.TryGetValue(record.Number, out var payload))
+                else if (_flushedPayloadsByRecordNumber.TryGetValue(record.RecordNumber, out var payload))
                 {
                     Assert.Equal(payload, record.Payload);
                 }
             }
 
-            Assert.Equal(_lastRecordNumber + 1, expected);
-            _inFlightPayload = null;
+            Assert.Equal(_lastFlushedRecordNumber + 1, expected);
+            _unflushedPayload = null;
         }
 
         private void TrackFlushedRecord(ulong number, ulong generation, byte[] payload)
         {
-            _flushedPayloads[number] = payload;
+            _flushedPayloadsByRecordNumber[number] = payload;
             _segmentGenerationByRecord[number] = generation;
-            _lastRecordNumber = number;
+            _lastFlushedRecordNumber = number;
         }
 
         private void RunRandomOperations(WriteAheadLog log)
@@ -110,28 +113,28 @@ public sealed class WalCrashTests
                         ReleaseSegments(log);
                         break;
                     case 1:
-                        log.PreallocateSpareSegment();
+                        log.PreallocateSpareSegmentChunk();
                         break;
                     default:
-                        Append(log);
+                        WriteAndFlushRandomRecord(log);
                         break;
                 }
             }
 
             if (random.NextBool(0.5))
             {
-                _inFlightPayload = CreateRandomPayload();
-                log.Write(_inFlightPayload);
+                _unflushedPayload = CreateRandomPayload();
+                log.Write(_unflushedPayload);
             }
         }
 
-        private void Append(WriteAheadLog log)
+        private void WriteAndFlushRandomRecord(WriteAheadLog log)
         {
-            _inFlightPayload = CreateRandomPayload();
-            var position = log.Write(_inFlightPayload);
+            _unflushedPayload = CreateRandomPayload();
+            var position = log.Write(_unflushedPayload);
             log.Flush();
-            TrackFlushedRecord(position.RecordNumber, position.SegmentGeneration, _inFlightPayload);
-            _inFlightPayload = null;
+            TrackFlushedRecord(position.RecordNumber, position.SegmentGeneration, _unflushedPayload);
+            _unflushedPayload = null;
         }
 
         private void ReleaseSegments(WriteAheadLog log)
@@ -139,14 +142,14 @@ public sealed class WalCrashTests
             var cutoffGeneration = (ulong)
                 random.NextInRange((long)log.OldestSegmentGeneration, (long)log.ActiveSegmentGeneration);
             foreach (
-                var number in _flushedPayloads
+                var number in _flushedPayloadsByRecordNumber
                     .Keys.Where(number =>
-                        _segmentGenerationByRecord[number] < cutoffGeneration && number != _lastRecordNumber
+                        _segmentGenerationByRecord[number] < cutoffGeneration && number != _lastFlushedRecordNumber
                     )
                     .ToList()
             )
             {
-                _flushedPayloads.Remove(number);
+                _flushedPayloadsByRecordNumber.Remove(number);
             }
 
             log.ReleaseSegmentsBefore(cutoffGeneration);

@@ -6,11 +6,11 @@ public sealed class WalDiskFaultTests
     public void Every_call_fails_after_a_failed_flush()
     {
         var disk = new MemoryDisk();
-        using var log = TestLog.Open(disk);
+        using var log = WalTestHelpers.OpenLog(disk);
         log.Write("a"u8);
         disk.InjectFlushFailure();
         Assert.Throws<WalFailedException>(log.Flush);
-        AssertFailed(log);
+        AssertEveryLogOperationFails(log);
     }
 
     [Fact]
@@ -19,52 +19,56 @@ public sealed class WalDiskFaultTests
         foreach (var partialBytes in new[] { 0, 1, 31, 32, 40, 72 })
         {
             var disk = new MemoryDisk();
-            using var log = TestLog.Open(disk);
-            TestLog.Append(log, TestLog.CreatePayload(1));
+            using var log = WalTestHelpers.OpenLog(disk);
+            WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(1));
             disk.InjectWriteFailure(partialBytes: partialBytes);
-            Assert.Throws<WalFailedException>(() => log.Write(TestLog.CreatePayload(2)));
-            AssertFailed(log);
+            Assert.Throws<WalFailedException>(() => log.Write(WalTestHelpers.CreatePayload(2)));
+            AssertEveryLogOperationFails(log);
 
             disk.SimulateProcessKill();
-            TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, partialBytes < 72 ? 1UL : 2UL);
+            WalTestHelpers.AssertRecoveredRecordRange(
+                WalTestHelpers.RecoverRecords(disk),
+                1,
+                partialBytes < 72 ? 1UL : 2UL
+            );
         }
     }
 
     [Fact]
     public void Every_call_fails_after_a_failed_release_or_preallocation()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 100);
-        using var log = TestLog.Open(disk);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
+        using var log = WalTestHelpers.OpenLog(disk);
         disk.InjectFlushFailure();
         Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration));
-        AssertFailed(log);
+        AssertEveryLogOperationFails(log);
 
-        disk = TestLog.CreateDiskWithRecords(records: 3);
-        using var secondLog = TestLog.Open(disk);
-        disk.InjectPermanentFailure(0);
-        Assert.Throws<WalFailedException>(() => secondLog.PreallocateSpareSegment());
-        AssertFailed(secondLog);
+        disk = WalTestHelpers.CreateDiskWithRecords(records: 3);
+        using var secondLog = WalTestHelpers.OpenLog(disk);
+        disk.InjectFailureUntilRestart(0);
+        Assert.Throws<WalFailedException>(() => secondLog.PreallocateSpareSegmentChunk());
+        AssertEveryLogOperationFails(secondLog);
     }
 
     [Fact]
     public void Record_from_a_failed_flush_is_durable_once_recovered()
     {
-        SeededTestRunner.Run(100, 100, random =>
+        SeededTestRunner.RunForEachSeed(100, 100, random =>
         {
             var disk = new MemoryDisk();
-            using (var log = TestLog.Open(disk))
+            using (var log = WalTestHelpers.OpenLog(disk))
             {
-                TestLog.Append(log, TestLog.CreatePayload(1));
-                log.Write(TestLog.CreatePayload(2));
+                WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(1));
+                log.Write(WalTestHelpers.CreatePayload(2));
                 disk.InjectFlushFailure(partialFlushRandom: random);
                 Assert.Throws<WalFailedException>(log.Flush);
             }
 
             disk.SimulateProcessKill();
-            var recovered = TestLog.RecoverRecords(disk);
-            TestLog.AssertRecords(recovered, 1, 2);
+            var recovered = WalTestHelpers.RecoverRecords(disk);
+            WalTestHelpers.AssertRecoveredRecordRange(recovered, 1, 2);
             disk.SimulatePowerLoss(random);
-            TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 2);
+            WalTestHelpers.AssertRecoveredRecordRange(WalTestHelpers.RecoverRecords(disk), 1, 2);
         });
     }
 
@@ -74,12 +78,12 @@ public sealed class WalDiskFaultTests
         for (var failAfter = 0; failAfter < 2000; failAfter++)
         {
             var disk = new MemoryDisk();
-            disk.InjectPermanentFailure(failAfter);
+            disk.InjectFailureUntilRestart(failAfter);
             var flushed = WriteUntilFailure(disk, records: 200);
             disk.SimulateProcessKill();
-            var recovered = TestLog.RecoverRecords(disk);
+            var recovered = WalTestHelpers.RecoverRecords(disk);
             Assert.InRange((ulong)recovered.Count, flushed, flushed + 1);
-            TestLog.AssertRecords(recovered, 1, (ulong)recovered.Count);
+            WalTestHelpers.AssertRecoveredRecordRange(recovered, 1, (ulong)recovered.Count);
             if (flushed == 200)
             {
                 return;
@@ -94,11 +98,13 @@ public sealed class WalDiskFaultTests
         var flushed = 0UL;
         try
         {
-            using var log = TestLog.Open(disk);
+            using var log = WalTestHelpers.OpenLog(disk);
             while (flushed < (ulong)records)
             {
-                flushed = TestLog.Append(log, TestLog.CreatePayload(flushed + 1)).RecordNumber;
-                log.PreallocateSpareSegment();
+                flushed = WalTestHelpers
+                    .WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(flushed + 1))
+                    .RecordNumber;
+                log.PreallocateSpareSegmentChunk();
             }
         }
         catch (IOException)
@@ -109,11 +115,11 @@ public sealed class WalDiskFaultTests
         return flushed;
     }
 
-    private static void AssertFailed(WriteAheadLog log)
+    private static void AssertEveryLogOperationFails(WriteAheadLog log)
     {
         Assert.Throws<WalFailedException>(() => log.Write("b"u8));
         Assert.Throws<WalFailedException>(log.Flush);
-        Assert.Throws<WalFailedException>(() => log.PreallocateSpareSegment());
+        Assert.Throws<WalFailedException>(() => log.PreallocateSpareSegmentChunk());
         Assert.Throws<WalFailedException>(() => log.ReleaseSegmentsBefore(2));
         Assert.False(log.HasCapacityFor(1));
     }

@@ -6,16 +6,16 @@ public sealed class WalDiskFullTests
     public void Full_disk_is_reported_early_and_leaves_the_reserve()
     {
         var disk = new MemoryDisk(capacityBytes: 5000);
-        using var log = TestLog.Open(disk);
+        using var log = WalTestHelpers.OpenLog(disk);
         var written = WriteUntilFull(log);
-        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegment());
+        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegmentChunk());
         Assert.False(log.TryEnsureCapacity(40));
         Assert.Equal((4096 - 64 - 256) / 72, written);
 
         // The reserve takes what a member needs to go on, until it is at its end too.
         while (log.TryEnsureCapacity(40, useReserve: true))
         {
-            TestLog.Append(log, new byte[40]);
+            WalTestHelpers.WriteAndFlushRecord(log, new byte[40]);
             written++;
         }
 
@@ -26,31 +26,31 @@ public sealed class WalDiskFullTests
     public void Record_that_does_not_fit_is_rejected_and_the_log_stays_usable()
     {
         var disk = new MemoryDisk(capacityBytes: 5000);
-        using var log = TestLog.Open(disk);
-        TestLog.Append(log, new byte[2048]);
+        using var log = WalTestHelpers.OpenLog(disk);
+        WalTestHelpers.WriteAndFlushRecord(log, new byte[2048]);
         Assert.Throws<DiskFullException>(() => log.Write(new byte[2048]));
-        Assert.Equal(new WalPosition(2, 1), TestLog.Append(log, new byte[100]));
+        Assert.Equal(new WalPosition(2, 1), WalTestHelpers.WriteAndFlushRecord(log, new byte[100]));
     }
 
     [Fact]
     public void Capacity_returns_when_disk_space_is_freed()
     {
         var disk = new MemoryDisk(capacityBytes: 5000);
-        using var log = TestLog.Open(disk);
+        using var log = WalTestHelpers.OpenLog(disk);
         WriteUntilFull(log);
         Assert.False(log.TryEnsureCapacity(40));
         disk.CapacityBytes = 9000;
         Assert.False(log.HasCapacityFor(40));
-        Assert.Equal(SpareSegmentState.Ready, log.PreallocateSpareSegment());
+        Assert.Equal(SpareSegmentState.Ready, log.PreallocateSpareSegmentChunk());
         Assert.True(log.HasCapacityFor(2048));
-        Assert.Equal(2UL, TestLog.Append(log, new byte[2048]).SegmentGeneration);
+        Assert.Equal(2UL, WalTestHelpers.WriteAndFlushRecord(log, new byte[2048]).SegmentGeneration);
     }
 
     [Fact]
     public void Capacity_returns_when_segments_are_released()
     {
         var disk = new MemoryDisk(capacityBytes: 2 * 4096);
-        using var log = TestLog.Open(disk);
+        using var log = WalTestHelpers.OpenLog(disk);
         WriteUntilFull(log);
         Assert.Equal(2, log.SegmentCount);
         Assert.False(log.TryEnsureCapacity(2048));
@@ -63,11 +63,11 @@ public sealed class WalDiskFullTests
     {
         // Somebody else takes the space between the question for free bytes and the write.
         var disk = new MemoryDisk();
-        using var log = TestLog.Open(disk, new WalOptions());
-        Assert.Equal(SpareSegmentState.Preallocating, log.PreallocateSpareSegment());
+        using var log = WalTestHelpers.OpenLog(disk, new WalOptions());
+        Assert.Equal(SpareSegmentState.Preallocating, log.PreallocateSpareSegmentChunk());
         Assert.Equal(17 * 1024 * 1024, log.DiskUsageBytes);
         disk.CapacityBytes = (17 * 1024 * 1024) + 5;
-        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegment());
+        Assert.Equal(SpareSegmentState.DiskFull, log.PreallocateSpareSegmentChunk());
         Assert.Equal(["wal-0000000000000001.log"], disk.ListFiles());
         Assert.Equal(16 * 1024 * 1024, log.DiskUsageBytes);
     }
@@ -76,20 +76,20 @@ public sealed class WalDiskFullTests
     public void Creating_a_log_on_a_full_disk_fails_and_can_be_retried()
     {
         var disk = new MemoryDisk(capacityBytes: 4000);
-        Assert.Throws<DiskFullException>(() => TestLog.Open(disk));
+        Assert.Throws<DiskFullException>(() => WalTestHelpers.OpenLog(disk));
         disk.CapacityBytes = 5000;
-        Assert.Empty(TestLog.RecoverRecords(disk));
+        Assert.Empty(WalTestHelpers.RecoverRecords(disk));
     }
 
     [Fact]
     public void Log_recovers_and_appends_on_a_full_disk()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 3);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 3);
         disk.CapacityBytes = 1;
-        using var log = TestLog.Open(disk, out var recovered);
-        TestLog.AssertRecords(recovered, 1, 3);
+        using var log = WalTestHelpers.OpenLog(disk, out var recovered);
+        WalTestHelpers.AssertRecoveredRecordRange(recovered, 1, 3);
         Assert.True(log.HasCapacityFor(40));
-        Assert.Equal(4UL, TestLog.Append(log, new byte[40]).RecordNumber);
+        Assert.Equal(4UL, WalTestHelpers.WriteAndFlushRecord(log, new byte[40]).RecordNumber);
     }
 
     private static int WriteUntilFull(WriteAheadLog log)
@@ -97,7 +97,7 @@ public sealed class WalDiskFullTests
         var written = 0;
         while (log.TryEnsureCapacity(40))
         {
-            TestLog.Append(log, new byte[40]);
+            WalTestHelpers.WriteAndFlushRecord(log, new byte[40]);
             written++;
         }
 

@@ -20,9 +20,11 @@ public sealed class WalFuzzTests
                     disk.SetFileContent(name, bytes ?? []);
                 }
 
-                Assert.IsAssignableFrom<CorruptFileException>(CaptureException(() => TestLog.RecoverRecords(disk)));
                 Assert.IsAssignableFrom<CorruptFileException>(
-                    CaptureException(() => SnapshotStore.Open(disk, TestLog.Identity))
+                    CaptureException(() => WalTestHelpers.RecoverRecords(disk))
+                );
+                Assert.IsAssignableFrom<CorruptFileException>(
+                    CaptureException(() => SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity))
                 );
                 Assert.IsAssignableFrom<CorruptFileException>(
                     CaptureException(() => AtomicFile.TryLoad(disk, "member"))
@@ -32,21 +34,26 @@ public sealed class WalFuzzTests
             .CheckWithTestSeed();
 
     [Fact]
-    public void Random_bytes_after_a_valid_header_are_a_torn_tail() => SeededTestRunner.Run(300, 300, random =>
+    public void Random_bytes_after_a_valid_header_are_a_torn_tail() =>
+        SeededTestRunner.RunForEachSeed(300, 300, random =>
         {
             var segment = new byte[4096];
             FillRandom(segment, random, 0, segment.Length);
-            new SegmentHeader(TestLog.Identity, 1, 1, 4096).Write(segment);
+            new SegmentHeader(WalTestHelpers.SampleStorageIdentity, 1, 1, 4096).Write(segment);
             var disk = new MemoryDisk();
             disk.SetFileContent(SegmentFileName.ForSegment(1), segment);
-            Assert.Empty(TestLog.RecoverRecords(disk));
+            Assert.Empty(WalTestHelpers.RecoverRecords(disk));
         });
 
     [Fact]
-    public void Mutated_log_yields_written_records_or_a_typed_error() => SeededTestRunner.Run(2000, 1000, random =>
+    public void Mutated_log_yields_written_records_or_a_typed_error() =>
+        SeededTestRunner.RunForEachSeed(2000, 1000, random =>
         {
             var disk = CreateCorruptDisk(random);
-            if (CaptureException(() => AssertRecovered(TestLog.RecoverRecords(disk))) is { } failure)
+            if (
+                CaptureException(() => AssertRecoveredRecordsAreIntact(WalTestHelpers.RecoverRecords(disk))) is
+                { } failure
+            )
             {
                 Assert.IsAssignableFrom<StorageException>(failure);
                 Assert.DoesNotContain('\n', failure.Message);
@@ -54,13 +61,13 @@ public sealed class WalFuzzTests
             }
             else
             {
-                AssertRecovered(TestLog.RecoverRecords(disk));
+                AssertRecoveredRecordsAreIntact(WalTestHelpers.RecoverRecords(disk));
             }
         });
 
     private static byte[][] CreateValidSegmentContents()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 150);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 150);
         return
         [
             .. disk.ListFiles().Where(name => SegmentFileName.TryParseSegment(name, out _)).Select(disk.ReadAllBytes),
@@ -118,8 +125,8 @@ public sealed class WalFuzzTests
         }
     }
 
-    private static void AssertRecovered(List<RecoveredRecord> recovered) =>
-        TestLog.AssertRecords(recovered, 1, (ulong)recovered.Count);
+    private static void AssertRecoveredRecordsAreIntact(List<RecoveredRecord> recovered) =>
+        WalTestHelpers.AssertRecoveredRecordRange(recovered, 1, (ulong)recovered.Count);
 
     private static Exception? CaptureException(Action action) => Record.Exception(action);
 }

@@ -12,11 +12,11 @@ public sealed class WalScrubTests
     public void Scrub_succeeds_while_records_are_appended(int chunkBytes)
     {
         var disk = new MemoryDisk();
-        using var log = TestLog.Open(disk);
+        using var log = WalTestHelpers.OpenLog(disk);
         var (scrub, passes) = (log.Scrub(new byte[chunkBytes]).GetEnumerator(), 0);
         for (var number = 1; number <= 300; number++)
         {
-            log.Write(TestLog.CreatePayload((ulong)number, number % 3 == 0 ? 0 : 10 * (number % 70)));
+            log.Write(WalTestHelpers.CreatePayload((ulong)number, number % 3 == 0 ? 0 : 10 * (number % 70)));
             AdvanceScrub();
             log.Flush();
             AdvanceScrub();
@@ -38,9 +38,9 @@ public sealed class WalScrubTests
     [Fact]
     public void Scrub_detects_any_changed_byte()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 5);
-        using var log = TestLog.Open(disk);
-        var records = TestLog.ListRecords(disk);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 5);
+        using var log = WalTestHelpers.OpenLog(disk);
+        var records = WalTestHelpers.ListRecords(disk);
         for (var offset = 0; offset < records[^1].Offset + 72; offset++)
         {
             disk.FlipBits(FirstSegmentFileName, offset, 0x20);
@@ -49,7 +49,7 @@ public sealed class WalScrubTests
                 (FirstSegmentFileName, records.LastOrDefault(record => record.Offset <= offset)?.Offset ?? 0),
                 (exception.FileName, exception.Offset)
             );
-            Assert.EndsWith(".", exception.Summary, StringComparison.Ordinal);
+            Assert.EndsWith(".", exception.MessageWithoutAdvice, StringComparison.Ordinal);
             disk.FlipBits(FirstSegmentFileName, offset, 0x20);
         }
 
@@ -60,7 +60,7 @@ public sealed class WalScrubTests
     public void Scrub_fails_on_a_segment_released_during_the_scan()
     {
         var disk = new MemoryDisk();
-        using var log = TestLog.Open(disk);
+        using var log = WalTestHelpers.OpenLog(disk);
         FillSegments(log, segments: 3);
         using var scrub = log.Scrub(new byte[64]).GetEnumerator();
         Assert.True(scrub.MoveNext());
@@ -79,14 +79,14 @@ public sealed class WalScrubTests
     public void Corrupt_segment_is_rotated_out_and_not_reused()
     {
         var disk = new MemoryDisk();
-        using var log = TestLog.Open(disk);
-        TestLog.Append(log, TestLog.CreatePayload(1));
+        using var log = WalTestHelpers.OpenLog(disk);
+        WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(1));
         log.MarkSegmentCorrupt(FirstSegmentFileName);
         Assert.True(log.IsActiveSegmentCorrupt);
-        Assert.Equal(1UL, TestLog.Append(log, TestLog.CreatePayload(2)).SegmentGeneration); // No other one is ready.
-        while (log.PreallocateSpareSegment() != SpareSegmentState.Ready) { }
+        Assert.Equal(1UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(2)).SegmentGeneration); // No other one is ready.
+        while (log.PreallocateSpareSegmentChunk() != SpareSegmentState.Ready) { }
 
-        Assert.Equal(2UL, TestLog.Append(log, TestLog.CreatePayload(3)).SegmentGeneration);
+        Assert.Equal(2UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(3)).SegmentGeneration);
         Assert.False(log.IsActiveSegmentCorrupt);
         log.ReleaseSegmentsBefore(2);
         Assert.Equal(["wal-0000000000000002.log"], disk.ListFiles());
@@ -101,7 +101,7 @@ public sealed class WalScrubTests
     {
         while (log.SegmentCount < segments)
         {
-            TestLog.Append(log, TestLog.CreatePayload(log.LastRecordNumber + 1, 500));
+            WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(log.LastRecordNumber + 1, 500));
         }
     }
 }

@@ -7,16 +7,16 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Flushed_records_are_recovered_in_order()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 200);
-        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 200);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 200);
+        WalTestHelpers.AssertRecoveredRecordRange(WalTestHelpers.RecoverRecords(disk), 1, 200);
     }
 
     [Fact]
     public void New_log_stays_empty_across_restarts()
     {
         var disk = new MemoryDisk();
-        Assert.Empty(TestLog.RecoverRecords(disk));
-        Assert.Empty(TestLog.RecoverRecords(disk));
+        Assert.Empty(WalTestHelpers.RecoverRecords(disk));
+        Assert.Empty(WalTestHelpers.RecoverRecords(disk));
         Assert.Equal(["wal-0000000000000001.log"], disk.ListFiles());
     }
 
@@ -24,19 +24,19 @@ public sealed class WriteAheadLogTests
     public void Records_of_every_allowed_size_round_trip()
     {
         var disk = new MemoryDisk();
-        var options = TestLog.SmallWalOptions with { MaxPayloadBytes = 4096 - 64 - 32 };
-        using (var log = TestLog.Open(disk, options))
+        var options = WalTestHelpers.SmallWalOptions with { MaxPayloadBytes = 4096 - 64 - 32 };
+        using (var log = WalTestHelpers.OpenLog(disk, options))
         {
             for (var length = 1; length <= options.MaxPayloadBytes; length++)
             {
-                TestLog.Append(log, TestLog.CreatePayload((ulong)length, length));
+                WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload((ulong)length, length));
             }
         }
 
-        var recovered = TestLog.RecoverRecords(disk, options);
+        var recovered = WalTestHelpers.RecoverRecords(disk, options);
         Assert.Equal(options.MaxPayloadBytes, recovered.Count);
         Assert.All(recovered, record =>
-            Assert.Equal(TestLog.CreatePayload(record.Number, (int)record.Number), record.Payload)
+            Assert.Equal(WalTestHelpers.CreatePayload(record.RecordNumber, (int)record.RecordNumber), record.Payload)
         );
     }
 
@@ -45,86 +45,89 @@ public sealed class WriteAheadLogTests
     {
         var disk = new MemoryDisk();
         var record = new ByteWriter();
-        using (var log = TestLog.Open(disk))
+        using (var log = WalTestHelpers.OpenLog(disk))
         {
             for (ulong number = 1; number <= 100; number++)
             {
-                WriteAheadLog.StartRecord(record);
-                record.WriteBytes(TestLog.CreatePayload(number));
+                WriteAheadLog.ResetBufferAndReserveHeader(record);
+                record.WriteBytes(WalTestHelpers.CreatePayload(number));
                 Assert.Equal(number, log.Write(record).RecordNumber);
                 log.Flush();
             }
         }
 
-        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 100);
+        WalTestHelpers.AssertRecoveredRecordRange(WalTestHelpers.RecoverRecords(disk), 1, 100);
     }
 
     [Fact]
     public void Rejects_an_oversized_payload_without_side_effects()
     {
-        using var log = TestLog.Open(new MemoryDisk());
+        using var log = WalTestHelpers.OpenLog(new MemoryDisk());
         Assert.Throws<ArgumentOutOfRangeException>(() =>
-            log.Write(new byte[TestLog.SmallWalOptions.MaxPayloadBytes + 1])
+            log.Write(new byte[WalTestHelpers.SmallWalOptions.MaxPayloadBytes + 1])
         );
-        Assert.Equal(1UL, TestLog.Append(log, "a"u8).RecordNumber);
+        Assert.Equal(1UL, WalTestHelpers.WriteAndFlushRecord(log, "a"u8).RecordNumber);
     }
 
     [Fact]
     public void Rejects_a_second_write_before_the_first_is_flushed()
     {
-        using var log = TestLog.Open(new MemoryDisk());
+        using var log = WalTestHelpers.OpenLog(new MemoryDisk());
         Assert.Throws<InvalidOperationException>(log.Flush);
         log.Write("a"u8);
         Assert.Throws<InvalidOperationException>(() => log.Write("b"u8));
         log.Flush();
         Assert.Throws<InvalidOperationException>(log.Flush);
         Assert.Equal((1UL, 1UL, 1L), (log.LastRecordNumber, log.FlushedRecordNumber, log.FlushCount));
-        Assert.Equal(RecordHeader.GetRecordBytes(payloadBytes: 1), log.FlushedBytes);
+        Assert.Equal(RecordHeader.GetTotalRecordLength(payloadBytes: 1), log.FlushedBytes);
     }
 
     [Fact]
     public void Record_that_does_not_fit_starts_a_new_segment()
     {
-        using var log = TestLog.Open(new MemoryDisk());
-        Assert.Equal(new WalPosition(1, 1), TestLog.Append(log, new byte[2000]));
+        using var log = WalTestHelpers.OpenLog(new MemoryDisk());
+        Assert.Equal(new WalPosition(1, 1), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
         Assert.False(log.NeedsNewSegment(1900));
         Assert.True(log.NeedsNewSegment(2000));
-        Assert.Equal(new WalPosition(2, 2), TestLog.Append(log, new byte[2000]));
+        Assert.Equal(new WalPosition(2, 2), WalTestHelpers.WriteAndFlushRecord(log, new byte[2000]));
         Assert.Equal((2, 2UL, 1UL), (log.SegmentCount, log.ActiveSegmentGeneration, log.OldestSegmentGeneration));
     }
 
     [Fact]
     public void Restart_continues_in_the_same_segment_with_the_next_number()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 3);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 3);
         for (ulong number = 4; number <= 100; number++)
         {
-            using var log = TestLog.Open(disk);
-            Assert.Equal(number, TestLog.Append(log, TestLog.CreatePayload(number)).RecordNumber);
+            using var log = WalTestHelpers.OpenLog(disk);
+            Assert.Equal(
+                number,
+                WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(number)).RecordNumber
+            );
         }
 
-        TestLog.AssertRecords(TestLog.RecoverRecords(disk), 1, 100);
+        WalTestHelpers.AssertRecoveredRecordRange(WalTestHelpers.RecoverRecords(disk), 1, 100);
         Assert.Equal(2, disk.ListFiles().Count(name => name.StartsWith("wal-", StringComparison.Ordinal)));
     }
 
     [Fact]
     public void Options_can_change_between_restarts()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 100);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
         var largerOptions = new WalOptions
         {
             SegmentBytes = 16384,
             MaxPayloadBytes = 10_000,
             DiskFullReserveBytes = 256,
         };
-        using (var log = TestLog.Open(disk, largerOptions))
+        using (var log = WalTestHelpers.OpenLog(disk, largerOptions))
         {
-            TestLog.Append(log, new byte[10_000]);
+            WalTestHelpers.WriteAndFlushRecord(log, new byte[10_000]);
             log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
         }
 
-        Assert.Equal(101UL, Assert.Single(TestLog.RecoverRecords(disk, largerOptions)).Number);
-        Assert.Equal(101UL, Assert.Single(TestLog.RecoverRecords(disk)).Number);
+        Assert.Equal(101UL, Assert.Single(WalTestHelpers.RecoverRecords(disk, largerOptions)).RecordNumber);
+        Assert.Equal(101UL, Assert.Single(WalTestHelpers.RecoverRecords(disk)).RecordNumber);
     }
 
     [Fact]
@@ -133,16 +136,16 @@ public sealed class WriteAheadLogTests
         foreach (
             var (options, name) in new[]
             {
-                (TestLog.SmallWalOptions with { SegmentBytes = 100 }, "SegmentBytes"),
-                (TestLog.SmallWalOptions with { SegmentBytes = 4097 }, "SegmentBytes"),
-                (TestLog.SmallWalOptions with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
-                (TestLog.SmallWalOptions with { DiskFullReserveBytes = 4000 }, "DiskFullReserveBytes"),
+                (WalTestHelpers.SmallWalOptions with { SegmentBytes = 100 }, "SegmentBytes"),
+                (WalTestHelpers.SmallWalOptions with { SegmentBytes = 4097 }, "SegmentBytes"),
+                (WalTestHelpers.SmallWalOptions with { MaxPayloadBytes = 4096 }, "MaxPayloadBytes"),
+                (WalTestHelpers.SmallWalOptions with { DiskFullReserveBytes = 4000 }, "DiskFullReserveBytes"),
             }
         )
         {
             Assert.StartsWith(
                 name,
-                Assert.Throws<ArgumentException>(() => TestLog.Open(new MemoryDisk(), options)).Message
+                Assert.Throws<ArgumentException>(() => WalTestHelpers.OpenLog(new MemoryDisk(), options)).Message
             );
         }
     }
@@ -151,24 +154,24 @@ public sealed class WriteAheadLogTests
     public void Empty_record_consumes_a_number_but_is_not_replayed()
     {
         var disk = new MemoryDisk();
-        using (var log = TestLog.Open(disk))
+        using (var log = WalTestHelpers.OpenLog(disk))
         {
-            TestLog.Append(log, "a"u8);
-            TestLog.Append(log, []);
-            TestLog.Append(log, "b"u8);
+            WalTestHelpers.WriteAndFlushRecord(log, "a"u8);
+            WalTestHelpers.WriteAndFlushRecord(log, []);
+            WalTestHelpers.WriteAndFlushRecord(log, "b"u8);
         }
 
-        Assert.Equal([1UL, 3UL], TestLog.RecoverRecords(disk).Select(record => record.Number));
+        Assert.Equal([1UL, 3UL], WalTestHelpers.RecoverRecords(disk).Select(record => record.RecordNumber));
     }
 
     [Fact]
     public void Released_segments_are_reused_and_disk_usage_stays_bounded()
     {
         var disk = new MemoryDisk();
-        using var log = TestLog.Open(disk);
+        using var log = WalTestHelpers.OpenLog(disk);
         for (ulong number = 1; number <= 5000; number++)
         {
-            var position = TestLog.Append(log, TestLog.CreatePayload(number));
+            var position = WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(number));
             if (number % 100 == 0)
             {
                 log.ReleaseSegmentsBefore(position.SegmentGeneration);
@@ -184,13 +187,13 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Segment_with_the_newest_record_is_never_released()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 100);
-        using (var log = TestLog.Open(disk))
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
+        using (var log = WalTestHelpers.OpenLog(disk))
         {
             log.ReleaseSegmentsBefore(ulong.MaxValue);
         }
 
-        Assert.Equal(100UL, TestLog.RecoverRecords(disk)[^1].Number);
+        Assert.Equal(100UL, WalTestHelpers.RecoverRecords(disk)[^1].RecordNumber);
     }
 
     [Fact]
@@ -202,15 +205,15 @@ public sealed class WriteAheadLogTests
         var written = 0UL;
         for (var run = 0; run < 300; run++)
         {
-            using var log = TestLog.Open(disk, out var recovered);
-            Assert.Equal(written, recovered.Count == 0 ? 0 : recovered[^1].Number);
+            using var log = WalTestHelpers.OpenLog(disk, out var recovered);
+            Assert.Equal(written, recovered.Count == 0 ? 0 : recovered[^1].RecordNumber);
             log.ReleaseSegmentsBefore(log.ActiveSegmentGeneration);
             for (var i = 0; i < run % 7; i++)
             {
-                written = TestLog.Append(log, new byte[500]).RecordNumber;
+                written = WalTestHelpers.WriteAndFlushRecord(log, new byte[500]).RecordNumber;
             }
 
-            while (log.PreallocateSpareSegment() != SpareSegmentState.Ready) { }
+            while (log.PreallocateSpareSegmentChunk() != SpareSegmentState.Ready) { }
         }
 
         Assert.Contains(disk.ListFiles(), name => name.StartsWith("spare-", StringComparison.Ordinal));
@@ -220,49 +223,59 @@ public sealed class WriteAheadLogTests
     public void Generation_in_the_checksum_invalidates_stale_records()
     {
         // The worst case: the new use of the segment starts with the very record number that the old one started with.
-        var staleSegment = TestLog.CreateDiskWithRecords(records: 20).ReadAllBytes("wal-0000000000000001.log");
+        var staleSegment = WalTestHelpers.CreateDiskWithRecords(records: 20).ReadAllBytes("wal-0000000000000001.log");
         foreach (var (generation, records) in new[] { (1UL, 20), (2UL, 0) })
         {
             var disk = new MemoryDisk();
-            new SegmentHeader(TestLog.Identity, generation, FirstRecordNumber: 1, 4096).Write(staleSegment);
+            new SegmentHeader(WalTestHelpers.SampleStorageIdentity, generation, FirstRecordNumber: 1, 4096).Write(
+                staleSegment
+            );
             disk.SetFileContent(SegmentFileName.ForSegment(generation), staleSegment);
-            Assert.Equal(records, TestLog.RecoverRecords(disk).Count);
+            Assert.Equal(records, WalTestHelpers.RecoverRecords(disk).Count);
         }
     }
 
     [Fact]
     public void Rejects_the_log_of_another_cluster_or_member()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 3);
-        var otherMember = TestLog.Identity with { Member = new MemberId(3) };
-        var otherCluster = TestLog.Identity with { ClusterId = Guid.Parse("99999999-0000-0000-0000-000000000000") };
-        var exception = Assert.Throws<IdentityMismatchException>(() => TestLog.Open(disk, identity: otherMember));
-        Assert.Equal((TestLog.Identity, otherMember), (exception.ActualIdentity, exception.ExpectedIdentity));
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 3);
+        var otherMember = WalTestHelpers.SampleStorageIdentity with { Member = new MemberId(3) };
+        var otherCluster = WalTestHelpers.SampleStorageIdentity with
+        {
+            ClusterId = Guid.Parse("99999999-0000-0000-0000-000000000000"),
+        };
+        var exception = Assert.Throws<IdentityMismatchException>(() =>
+            WalTestHelpers.OpenLog(disk, identity: otherMember)
+        );
+        Assert.Equal(
+            (WalTestHelpers.SampleStorageIdentity, otherMember),
+            (exception.ActualIdentity, exception.ExpectedIdentity)
+        );
         Assert.Equal(
             "'wal-0000000000000001.log' belongs to member 2 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0, "
                 + "not to member 3 of cluster 0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0: start with the directory of this member.",
             exception.Message
         );
-        Assert.Throws<IdentityMismatchException>(() => TestLog.Open(disk, identity: otherCluster));
+        Assert.Throws<IdentityMismatchException>(() => WalTestHelpers.OpenLog(disk, identity: otherCluster));
     }
 
     [Fact]
     public void Rejects_a_newer_segment_format_without_modifying_it()
     {
-        var disk = TestLog.CreateDiskWithRecords(records: 100);
+        var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
         var name = disk.ListFiles()[1];
         var bytes = disk.ReadAllBytes(name);
-        new FilePrefix(FilePrefix.SegmentFilePrefix.Magic, 7).Write(bytes);
+        new FileFormatHeader(FileFormatHeader.WalSegmentFormat.Magic, 7).Write(bytes);
         disk.SetFileContent(name, bytes);
-        var operationsBefore = disk.OperationCount;
-        var exception = Assert.Throws<FormatTooNewException>(() => TestLog.Open(disk));
+        var operationsBefore = disk.MutatingOperationCount;
+        var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(
             "'wal-0000000000000002.log' has format 7, this program knows up to 2: start a newer ordo on this directory.",
             exception.Message
         );
         Assert.Equal(
             (7U, 2U, operationsBefore),
-            (exception.FoundVersion, exception.MaxSupportedVersion, disk.OperationCount)
+            (exception.FoundVersion, exception.MaxSupportedVersion, disk.MutatingOperationCount)
         );
     }
 }

@@ -12,7 +12,7 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
     [Fact]
     public async Task Documents_exactly_the_mapped_routes()
     {
-        var paths = (await _api.GetAsync("/openapi/v1.json")).Json["paths"]!.AsObject();
+        var paths = (await _api.GetAsync("/openapi/v1.json")).BodyJson["paths"]!.AsObject();
         var documented = paths.SelectMany(path =>
             path.Value!.AsObject().Select(operation => $"{operation.Key} {path.Key}")
         );
@@ -25,7 +25,7 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
         var response = await _api.GetAsync("/openapi/v1.json");
         Assert.Equal(HttpStatusCode.OK, response.Status);
         var operationIds = new List<string>();
-        foreach (var (path, operations) in response.Json["paths"]!.AsObject())
+        foreach (var (path, operations) in response.BodyJson["paths"]!.AsObject())
         {
             foreach (var (_, operation) in operations!.AsObject())
             {
@@ -53,7 +53,7 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
         Assert.Equal(operationIds.Count, operationIds.Distinct(StringComparer.Ordinal).Count());
         Assert.Equal(
             ["access", "cluster", "health", "metrics", "sequences", "sessions", "topics"],
-            response.Json["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal)
+            response.BodyJson["tags"]!.AsArray().Select(tag => (string)tag!["name"]!).Order(StringComparer.Ordinal)
         );
     }
 

@@ -15,7 +15,7 @@ public sealed class FrameSenderTests : IDisposable
 {
     private readonly Socket _senderSocket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private readonly Socket _receiverSocket;
-    private readonly CancellationTokenSource _connectionClosedSource = new();
+    private readonly CancellationTokenSource _connectionClosedTokenSource = new();
     private readonly MemberMetrics _metrics = new();
 
     public FrameSenderTests()
@@ -33,14 +33,14 @@ public sealed class FrameSenderTests : IDisposable
     {
         _senderSocket.Dispose();
         _receiverSocket.Dispose();
-        _connectionClosedSource.Dispose();
+        _connectionClosedTokenSource.Dispose();
     }
 
     [Fact]
     public async Task Messages_arrive_once_and_in_order_under_backpressure()
     {
         const int messageCount = 400;
-        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedSource);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedTokenSource);
         for (var i = 0; i < messageCount; i++)
         {
             sender.Enqueue(CreateMessage(i)); // 400 messages of 20 kB: far more than sockets hold, while nobody reads.
@@ -49,17 +49,17 @@ public sealed class FrameSenderTests : IDisposable
 
         Assert.Equal(
             Enumerable.Range(0, messageCount).Select(i => (ulong)i + 1),
-            await ReadMessageNumbersAsync(messageCount)
+            await ReceiveMessageNumbersAsync(messageCount)
         );
         await sender.CloseAsync();
         Assert.Null(sender.SendError);
-        Assert.False(_connectionClosedSource.IsCancellationRequested);
+        Assert.False(_connectionClosedTokenSource.IsCancellationRequested);
     }
 
     [Fact]
     public async Task Send_failure_closes_the_connection_and_drops_later_messages()
     {
-        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedSource);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedTokenSource);
         for (var i = 0; i < 400; i++)
         {
             sender.Enqueue(CreateMessage(i));
@@ -71,7 +71,7 @@ public sealed class FrameSenderTests : IDisposable
         await sender.CloseAsync().WaitAsync(TestContext.Current.CancellationToken);
 
         Assert.NotNull(sender.SendError);
-        Assert.True(_connectionClosedSource.IsCancellationRequested);
+        Assert.True(_connectionClosedTokenSource.IsCancellationRequested);
         sender.Enqueue(CreateMessage(1));
         sender.Flush();
         Assert.True(sender.CloseAsync().IsCompletedSuccessfully);
@@ -80,14 +80,14 @@ public sealed class FrameSenderTests : IDisposable
     [Fact]
     public async Task Closing_the_connection_cancels_a_blocked_send()
     {
-        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedSource);
+        var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedTokenSource);
         for (var i = 0; i < 400; i++)
         {
             sender.Enqueue(CreateMessage(i));
         }
 
         sender.Flush();
-        await _connectionClosedSource.CancelAsync();
+        await _connectionClosedTokenSource.CancelAsync();
         await sender.CloseAsync().WaitAsync(TestContext.Current.CancellationToken);
 
         Assert.IsAssignableFrom<OperationCanceledException>(sender.SendError);
@@ -96,7 +96,7 @@ public sealed class FrameSenderTests : IDisposable
     private static ForwardedCommands CreateMessage(int number) =>
         new(Incarnation: 1, FirstCommandNumber: (ulong)number + 1, [new byte[20_000]]);
 
-    private async Task<List<ulong>> ReadMessageNumbersAsync(int messageCount)
+    private async Task<List<ulong>> ReceiveMessageNumbersAsync(int messageCount)
     {
         var numbers = new List<ulong>();
         var bytes = new ArrayBufferWriter<byte>();
@@ -109,9 +109,9 @@ public sealed class FrameSenderTests : IDisposable
             Assert.NotEqual(0, read);
             bytes.Advance(read);
             var received = new ReadOnlySequence<byte>(bytes.WrittenMemory);
-            while (FrameCodec.TryRead(ref received, out var payload) == FrameReadStatus.Complete)
+            while (PeerFrameCodec.TryRead(ref received, out var payload) == FrameReadStatus.Complete)
             {
-                numbers.Add(Assert.IsType<ForwardedCommands>(MessageCodec.TryRead(payload)).FirstCommandNumber);
+                numbers.Add(Assert.IsType<ForwardedCommands>(PeerMessageCodec.TryRead(payload)).FirstCommandNumber);
             }
 
             var remaining = received.ToArray();

@@ -11,7 +11,7 @@ public sealed class HandshakeCodecTests
         new MemberId(1),
         new MemberId(2),
         Guid.NewGuid(),
-        Configuration: null,
+        SenderConfiguration: null,
         new IncarnationRecord(7, 9)
     );
 
@@ -32,19 +32,22 @@ public sealed class HandshakeCodecTests
             IsLogEmpty = true,
             ClusterNameHash = Guid.NewGuid(),
         };
-        Assert.Equal((handshake, null), RoundTrip(handshake with { IsAuthenticated = true, IsResponse = true }));
+        Assert.Equal(
+            (handshake, null),
+            RoundTrip(handshake with { ArrivedOverMutualTls = true, IsReplyToOutboundDial = true })
+        );
     }
 
     [Fact]
     public void Handshake_carries_the_corrupt_directory_flag()
     {
-        var corrupt = SampleHandshake with { IsCorrupt = true };
+        var corrupt = SampleHandshake with { IsSenderDirectoryCorrupt = true };
         Assert.Equal((corrupt, null), RoundTrip(corrupt));
     }
 
     [Theory]
-    [InlineData(HandshakeCodec.ProtocolVersion - 1)]
-    [InlineData(HandshakeCodec.ProtocolVersion + 1)]
+    [InlineData(HandshakeCodec.PeerProtocolVersion - 1)]
+    [InlineData(HandshakeCodec.PeerProtocolVersion + 1)]
     public void A_handshake_of_another_version_is_rejected_with_both_versions(byte version)
     {
         var payload = EncodePayload(writer => HandshakeCodec.Write(writer, SampleHandshake));
@@ -53,7 +56,7 @@ public sealed class HandshakeCodecTests
         var (handshake, error) = HandshakeCodec.Read(payload);
 
         Assert.Null(handshake);
-        Assert.Matches($"version {version} .* version {HandshakeCodec.ProtocolVersion}", error);
+        Assert.Matches($"version {version} .* version {HandshakeCodec.PeerProtocolVersion}", error);
     }
 
     private static (Handshake? Handshake, string? Error) RoundTrip(Handshake handshake) =>
@@ -64,7 +67,7 @@ public sealed class HandshakeCodecTests
         var writer = new ByteWriter();
         write(writer);
         var received = new System.Buffers.ReadOnlySequence<byte>(writer.ToArray());
-        Assert.Equal(FrameReadStatus.Complete, FrameCodec.TryRead(ref received, out var payload));
+        Assert.Equal(FrameReadStatus.Complete, PeerFrameCodec.TryRead(ref received, out var payload));
         return payload;
     }
 }

@@ -15,27 +15,27 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>What the peer port does with connections, over pipes in memory.</summary>
 public sealed class PeerConnectionHandlerTests : IDisposable
 {
-    private static readonly MemberId Self = new(1);
-    private static readonly MemberId Peer = new(2);
+    private static readonly MemberId LocalMemberId = new(1);
+    private static readonly MemberId PeerMemberId = new(2);
 
     private readonly RecordingLogger _logger = new();
-    private readonly FakeTimeProvider _time = new();
-    private readonly FakePeerHost _host = new();
+    private readonly FakeTimeProvider _timeProvider = new();
+    private readonly FakePeerHost _fakePeerHost = new();
     private readonly PeerConnectionHandler _handler;
 
     public PeerConnectionHandlerTests() =>
-        _handler = new PeerConnectionHandler(_host, new Logger<PeerConnectionHandler>(_logger), _time);
+        _handler = new PeerConnectionHandler(_fakePeerHost, new Logger<PeerConnectionHandler>(_logger), _timeProvider);
 
     [Fact]
     public async Task Closed_connection_is_reported_as_link_down()
     {
         var connection = await ConnectAndHandshakeAsync();
-        connection.PeerPipe.Output.Complete();
-        await connection.HandlerTask.WaitAsync(
-            MemberInputRecorder.DefaultTimeout,
+        connection.PeerSidePipe.Output.Complete();
+        await connection.ConnectionHandlerTask.WaitAsync(
+            MemberInputRecorder.DefaultWaitTimeout,
             TestContext.Current.CancellationToken
         );
-        Assert.Equal([Peer], _host.DisconnectedPeers);
+        Assert.Equal([PeerMemberId], _fakePeerHost.DisconnectedPeerIds);
     }
 
     [Fact]
@@ -43,12 +43,18 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     {
         var older = await ConnectAndHandshakeAsync();
         var newer = await ConnectAndHandshakeAsync();
-        await older.HandlerTask.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
-        Assert.Empty(_host.DisconnectedPeers);
+        await older.ConnectionHandlerTask.WaitAsync(
+            MemberInputRecorder.DefaultWaitTimeout,
+            TestContext.Current.CancellationToken
+        );
+        Assert.Empty(_fakePeerHost.DisconnectedPeerIds);
 
-        newer.PeerPipe.Output.Complete();
-        await newer.HandlerTask.WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
-        Assert.Equal([Peer], _host.DisconnectedPeers);
+        newer.PeerSidePipe.Output.Complete();
+        await newer.ConnectionHandlerTask.WaitAsync(
+            MemberInputRecorder.DefaultWaitTimeout,
+            TestContext.Current.CancellationToken
+        );
+        Assert.Equal([PeerMemberId], _fakePeerHost.DisconnectedPeerIds);
     }
 
     [Fact]
@@ -57,28 +63,28 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         var connection = await ConnectAndHandshakeAsync();
         for (var sent = 0; sent < 3; sent++)
         {
-            _time.Advance(TimeSpan.FromSeconds(9));
-            await connection.SendAsync(writer => FrameCodec.Write(writer, SampleStatus));
-            await _host
-                .Messages.Reader.ReadAsync(TestContext.Current.CancellationToken)
+            _timeProvider.Advance(TimeSpan.FromSeconds(9));
+            await connection.SendToHandlerAsync(writer => PeerFrameCodec.Write(writer, SampleMemberStatusMessage));
+            await _fakePeerHost
+                .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
                 .AsTask()
-                .WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken);
+                .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
         }
 
-        Assert.False(connection.HandlerTask.IsCompleted);
+        Assert.False(connection.ConnectionHandlerTask.IsCompleted);
         var startedAt = Stopwatch.GetTimestamp();
-        while (!connection.HandlerTask.IsCompleted)
+        while (!connection.ConnectionHandlerTask.IsCompleted)
         {
             Assert.True(
-                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultTimeout,
+                Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultWaitTimeout,
                 "The connection stays."
             );
-            _time.Advance(TimeSpan.FromSeconds(11)); // Again, if the wait for more had not begun yet.
+            _timeProvider.Advance(TimeSpan.FromSeconds(11)); // Again, if the wait for more had not begun yet.
             await Task.Yield();
         }
 
-        await connection.HandlerTask;
-        Assert.Equal([Peer], _host.DisconnectedPeers);
+        await connection.ConnectionHandlerTask;
+        Assert.Equal([PeerMemberId], _fakePeerHost.DisconnectedPeerIds);
     }
 
     [Fact]
@@ -101,24 +107,24 @@ public sealed class PeerConnectionHandlerTests : IDisposable
             Assert.Single(_logger.GetMessages(LogLevel.Information)),
             StringComparison.Ordinal
         );
-        _time.Advance(TimeSpan.FromSeconds(61));
+        _timeProvider.Advance(TimeSpan.FromSeconds(61));
         await SendAndDisconnectAsync("GET / HTTP/1.1\r\n\r\n"u8.ToArray());
         Assert.Equal(2, _logger.GetMessages(LogLevel.Warning).Count);
-        Assert.Empty(_host.DisconnectedPeers);
+        Assert.Empty(_fakePeerHost.DisconnectedPeerIds);
     }
 
     public void Dispose() => _logger.Dispose();
 
-    private static MemberStatus SampleStatus =>
+    private static MemberStatus SampleMemberStatusMessage =>
         new(ConsensusRole.Follower, default, ClusterTimeReport: default, default, default);
 
     private async Task SendAndDisconnectAsync(byte[] bytes)
     {
         var connection = new InMemoryConnection(_handler);
-        await connection.PeerPipe.Output.WriteAsync(bytes, TestContext.Current.CancellationToken);
-        await connection.PeerPipe.Output.CompleteAsync();
-        await connection.HandlerTask.WaitAsync(
-            MemberInputRecorder.DefaultTimeout,
+        await connection.PeerSidePipe.Output.WriteAsync(bytes, TestContext.Current.CancellationToken);
+        await connection.PeerSidePipe.Output.CompleteAsync();
+        await connection.ConnectionHandlerTask.WaitAsync(
+            MemberInputRecorder.DefaultWaitTimeout,
             TestContext.Current.CancellationToken
         );
     }
@@ -127,19 +133,22 @@ public sealed class PeerConnectionHandlerTests : IDisposable
     private async Task<InMemoryConnection> ConnectAndHandshakeAsync()
     {
         var connection = new InMemoryConnection(_handler);
-        await connection.SendAsync(writer =>
-            HandshakeCodec.Write(writer, new Handshake(Peer, Self, Guid.NewGuid(), Configuration: null))
+        await connection.SendToHandlerAsync(writer =>
+            HandshakeCodec.Write(
+                writer,
+                new Handshake(PeerMemberId, LocalMemberId, Guid.NewGuid(), SenderConfiguration: null)
+            )
         );
         var response = await PeerLink.ReadFirstFrameAsync(
-            connection.PeerPipe.Input,
+            connection.PeerSidePipe.Input,
             TestContext.Current.CancellationToken
         );
-        Assert.Equal(Self, HandshakeCodec.Read(response.Payload).Handshake!.From);
-        await connection.SendAsync(writer => FrameCodec.Write(writer, SampleStatus));
-        await _host
-            .Messages.Reader.ReadAsync(TestContext.Current.CancellationToken)
+        Assert.Equal(LocalMemberId, HandshakeCodec.Read(response.Payload).Handshake!.From);
+        await connection.SendToHandlerAsync(writer => PeerFrameCodec.Write(writer, SampleMemberStatusMessage));
+        await _fakePeerHost
+            .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
             .AsTask()
-            .WaitAsync(MemberInputRecorder.DefaultTimeout, TestContext.Current.CancellationToken); // It is the newest by now.
+            .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken); // It is the newest by now.
         return connection;
     }
 
@@ -149,22 +158,22 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         public InMemoryConnection(PeerConnectionHandler handler)
         {
             var (toHandler, toPeer) = (new Pipe(), new Pipe());
-            PeerPipe = new DuplexPipe(toPeer.Reader, toHandler.Writer);
+            PeerSidePipe = new DuplexPipe(toPeer.Reader, toHandler.Writer);
             var handlerPipe = new DuplexPipe(toHandler.Reader, toPeer.Writer);
-            HandlerTask = handler.OnConnectedAsync(
+            ConnectionHandlerTask = handler.OnConnectedAsync(
                 new DefaultConnectionContext($"{Guid.NewGuid()}", handlerPipe, handlerPipe)
             );
         }
 
-        public DuplexPipe PeerPipe { get; }
+        public DuplexPipe PeerSidePipe { get; }
 
-        public Task HandlerTask { get; }
+        public Task ConnectionHandlerTask { get; }
 
-        public async Task SendAsync(Action<ByteWriter> write)
+        public async Task SendToHandlerAsync(Action<ByteWriter> write)
         {
             var writer = new ByteWriter();
             write(writer);
-            await PeerPipe.Output.WriteAsync(writer.ToArray(), TestContext.Current.CancellationToken);
+            await PeerSidePipe.Output.WriteAsync(writer.ToArray(), TestContext.Current.CancellationToken);
         }
     }
 
@@ -172,11 +181,11 @@ public sealed class PeerConnectionHandlerTests : IDisposable
 
     internal sealed class FakePeerHost : IPeerHost
     {
-        public List<MemberId> DisconnectedPeers { get; } = [];
+        public List<MemberId> DisconnectedPeerIds { get; } = [];
 
-        public Channel<Handshake> Handshakes { get; } = Channel.CreateUnbounded<Handshake>();
+        public Channel<Handshake> ReceivedHandshakes { get; } = Channel.CreateUnbounded<Handshake>();
 
-        public Channel<PeerMessage> Messages { get; } = Channel.CreateUnbounded<PeerMessage>();
+        public Channel<PeerMessage> ReceivedMessages { get; } = Channel.CreateUnbounded<PeerMessage>();
 
         public MemberMetrics Metrics { get; } = new();
 
@@ -186,24 +195,27 @@ public sealed class PeerConnectionHandlerTests : IDisposable
 
         public bool RequiresTls => false;
 
-        public Handshake BeginHandshake(MemberId peer) => new(Self, peer, Guid.NewGuid(), Configuration: null);
+        public Handshake CreateOutgoingHandshake(MemberId peer) =>
+            new(LocalMemberId, peer, Guid.NewGuid(), SenderConfiguration: null);
 
         public string? HandleHandshake(Handshake handshake)
         {
-            Handshakes.Writer.TryWrite(handshake);
+            ReceivedHandshakes.Writer.TryWrite(handshake);
             return null;
         }
 
         /// <summary>Completes with whether the peer was reachable at the first failed attempt.</summary>
-        public TaskCompletionSource<bool> FirstDialFailure { get; } =
+        public TaskCompletionSource<bool> ReachableAtFirstDialFailureSource { get; } =
             new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public void OnDialFailed(MemberId peer, bool isReachable) => FirstDialFailure.TrySetResult(isReachable);
+        public void OnDialFailed(MemberId peer, bool isReachable) =>
+            ReachableAtFirstDialFailureSource.TrySetResult(isReachable);
 
-        public void OnLinkUp(MemberId peer) { }
+        public void OnOutboundConnectionOpened(MemberId peer) { }
 
-        public void OnLinkDown(MemberId peer) => DisconnectedPeers.Add(peer);
+        public void OnInboundConnectionClosed(MemberId peer) => DisconnectedPeerIds.Add(peer);
 
-        public ValueTask HandleMessageAsync(MemberId from, PeerMessage message) => Messages.Writer.WriteAsync(message);
+        public ValueTask HandleMessageAsync(MemberId from, PeerMessage message) =>
+            ReceivedMessages.Writer.WriteAsync(message);
     }
 }

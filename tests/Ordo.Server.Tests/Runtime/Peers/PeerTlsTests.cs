@@ -11,19 +11,19 @@ namespace Ordo.Server.Tests.Runtime;
 /// <summary>Members show each other certificates of one authority.</summary>
 public sealed class PeerTlsTests
 {
-    private const string HostName = "ordo2";
+    private const string ServerHostName = "ordo2";
 
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;
-    private static readonly X509Certificate2 ClusterCa = CreateCa("CN=ours");
+    private static readonly X509Certificate2 ClusterCaCertificate = CreateCa("CN=ours");
 
-    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Fact]
     public async Task Members_with_the_same_CA_trust_each_other()
     {
-        var (error, isAccepted) = await DialAsync(
-            IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
-            IssueCertificates(ClusterCa, "ordo1", Now.AddDays(1))
+        var (error, isAccepted) = await PerformMutualTlsHandshakeAsync(
+            IssueMemberCertificates(ClusterCaCertificate, ServerHostName, Now.AddDays(1)),
+            IssueMemberCertificates(ClusterCaCertificate, "ordo1", Now.AddDays(1))
         );
         Assert.Equal((null, true), (error, isAccepted));
     }
@@ -31,18 +31,33 @@ public sealed class PeerTlsTests
     [Fact]
     public async Task Invalid_server_certificate_is_reported_with_the_reason()
     {
-        var dialer = IssueCertificates(ClusterCa, "ordo1", Now.AddDays(1));
+        var dialer = IssueMemberCertificates(ClusterCaCertificate, "ordo1", Now.AddDays(1));
         Assert.Equal(
             "its certificate is for another name than ordo2.",
-            (await DialAsync(IssueCertificates(ClusterCa, "ordo3", Now.AddDays(1)), dialer)).Error
+            (
+                await PerformMutualTlsHandshakeAsync(
+                    IssueMemberCertificates(ClusterCaCertificate, "ordo3", Now.AddDays(1)),
+                    dialer
+                )
+            ).Error
         );
         Assert.Equal(
             "its certificate has expired, or is not valid yet.",
-            (await DialAsync(IssueCertificates(ClusterCa, HostName, Now.AddDays(-1)), dialer)).Error
+            (
+                await PerformMutualTlsHandshakeAsync(
+                    IssueMemberCertificates(ClusterCaCertificate, ServerHostName, Now.AddDays(-1)),
+                    dialer
+                )
+            ).Error
         );
         Assert.Equal(
             "its certificate is not of this cluster's authority (tls:ca).",
-            (await DialAsync(IssueCertificates(CreateCa("CN=theirs"), HostName, Now.AddDays(1)), dialer)).Error
+            (
+                await PerformMutualTlsHandshakeAsync(
+                    IssueMemberCertificates(CreateCa("CN=theirs"), ServerHostName, Now.AddDays(1)),
+                    dialer
+                )
+            ).Error
         );
     }
 
@@ -51,33 +66,33 @@ public sealed class PeerTlsTests
     {
         Assert.False(
             (
-                await DialAsync(
-                    IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
-                    IssueCertificates(CreateCa("CN=theirs"), "ordo1", Now.AddDays(1)),
-                    trustedCa: ClusterCa
+                await PerformMutualTlsHandshakeAsync(
+                    IssueMemberCertificates(ClusterCaCertificate, ServerHostName, Now.AddDays(1)),
+                    IssueMemberCertificates(CreateCa("CN=theirs"), "ordo1", Now.AddDays(1)),
+                    trustedCa: ClusterCaCertificate
                 )
             ).IsAccepted
         );
         Assert.False(
             (
-                await DialAsync(
-                    IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
-                    IssueCertificates(ClusterCa, "ordo1", Now.AddDays(-1))
+                await PerformMutualTlsHandshakeAsync(
+                    IssueMemberCertificates(ClusterCaCertificate, ServerHostName, Now.AddDays(1)),
+                    IssueMemberCertificates(ClusterCaCertificate, "ordo1", Now.AddDays(-1))
                 )
             ).IsAccepted
         );
         Assert.False(
             (
-                await DialAsync(
-                    IssueCertificates(ClusterCa, HostName, Now.AddDays(1)),
-                    IssueCertificates(ClusterCa, "shop", Now.AddDays(1), isUser: true)
+                await PerformMutualTlsHandshakeAsync(
+                    IssueMemberCertificates(ClusterCaCertificate, ServerHostName, Now.AddDays(1)),
+                    IssueMemberCertificates(ClusterCaCertificate, "shop", Now.AddDays(1), isUser: true)
                 )
             ).IsAccepted
         );
     }
 
     /// <summary>One member dials another. Gives why it does not go on, and whether the other one lets it in.</summary>
-    private static async Task<(string? Error, bool IsAccepted)> DialAsync(
+    private static async Task<(string? Error, bool IsAccepted)> PerformMutualTlsHandshakeAsync(
         MemberCertificates acceptor,
         MemberCertificates dialer,
         X509Certificate2? trustedCa = null
@@ -85,17 +100,17 @@ public sealed class PeerTlsTests
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
-        var accepting = AcceptAsync(listener, acceptor);
+        var accepting = TryAcceptTlsConnectionAsync(listener, acceptor);
         using var client = new TcpClient();
-        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, Cancellation);
+        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, TestCancellationToken);
         string? error = null;
         try
         {
             await using var tlsStream = await PeerTls.AuthenticateAsClientAsync(
                 client.GetStream(),
-                HostName,
+                ServerHostName,
                 trustedCa is null ? dialer : dialer with { CaCertificates = [trustedCa] },
-                Cancellation
+                TestCancellationToken
             );
             return (null, await accepting);
         }
@@ -107,15 +122,15 @@ public sealed class PeerTlsTests
         return (error, await accepting);
     }
 
-    private static async Task<bool> AcceptAsync(TcpListener listener, MemberCertificates certificates)
+    private static async Task<bool> TryAcceptTlsConnectionAsync(TcpListener listener, MemberCertificates certificates)
     {
-        using var client = await listener.AcceptTcpClientAsync(Cancellation);
+        using var client = await listener.AcceptTcpClientAsync(TestCancellationToken);
         await using var tlsStream = new SslStream(client.GetStream());
         try
         {
             await tlsStream.AuthenticateAsServerAsync(
-                certificates.CreateServerOptions(requireMember: true),
-                Cancellation
+                certificates.CreateTlsServerOptions(requireMember: true),
+                TestCancellationToken
             );
             return true;
         }
@@ -140,7 +155,7 @@ public sealed class PeerTlsTests
         return request.CreateSelfSigned(Now.AddDays(-10), Now.AddDays(10));
     }
 
-    private static MemberCertificates IssueCertificates(
+    private static MemberCertificates IssueMemberCertificates(
         X509Certificate2 ca,
         string host,
         DateTimeOffset notAfter,

@@ -1,0 +1,56 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+using System.Net;
+
+namespace Ordo.Cli.Api;
+
+/// <summary>The API port of one member.</summary>
+internal sealed record ApiServerAddress(string Host, int Port, bool UsesTls = false)
+{
+    private const string HttpPrefix = "http://";
+    private const string HttpsPrefix = "https://";
+
+    public DnsEndPoint EndPoint { get; } = new(Host, Port);
+
+    public string Url => $"{(UsesTls ? HttpsPrefix : HttpPrefix)}{this}";
+
+    /// <summary>
+    /// Reads <c>host:port[,…]</c>; a part may also be a port of the host before it, or <c>http[s]://host:port/</c>.
+    /// </summary>
+    public static bool TryParseList(string text, [NotNullWhen(true)] out IReadOnlyList<ApiServerAddress>? servers)
+    {
+        var found = new List<ApiServerAddress>();
+        var (host, isSecure) = ("127.0.0.1", false);
+        servers = found;
+        foreach (var item in text.Split(',', StringSplitOptions.TrimEntries))
+        {
+            var scheme = Array.Find([HttpPrefix, HttpsPrefix], scheme =>
+                item.StartsWith(scheme, StringComparison.OrdinalIgnoreCase)
+            );
+            var address = scheme is null ? item : item[scheme.Length..].TrimEnd('/');
+            var colon = address.LastIndexOf(':');
+            (host, isSecure) = colon < 0 ? (host, isSecure) : (address[..colon].Trim('[', ']'), scheme == HttpsPrefix);
+            if (
+                Uri.CheckHostName(host) == UriHostNameType.Unknown
+                || !int.TryParse(
+                    address.AsSpan(colon + 1),
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out var port
+                )
+                || port is < 1 or > 65535
+            )
+            {
+                servers = null;
+                return false;
+            }
+
+            found.Add(new ApiServerAddress(host, port, isSecure));
+        }
+
+        return true;
+    }
+
+    public override string ToString() =>
+        Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+}

@@ -1,0 +1,135 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using System.Text;
+using Ordo.CommandLine;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Cli.Commands;
+
+/// <summary><c>--drop-user</c> and <c>--drop-all-users</c>: which users of a backup must not return.</summary>
+internal sealed class RestoreDropUserOptions
+{
+    /// <summary>The user that replaces all others. A cluster without any user would be open to everyone.</summary>
+    public const string NewAdminName = "restore-admin";
+
+    /// <summary>The admin while an earlier <see cref="NewAdminName"/> is replaced. It has no token.</summary>
+    private const string InterimAdminName = "restore-interim-admin";
+
+    private const int TokenLength = 40;
+
+    private readonly Option<string[]> _dropUserOption = new("--drop-user")
+    {
+        Description = "Do not restore this user, for example because it was revoked after the backup. Can be repeated.",
+        HelpName = "NAME",
+        AllowMultipleArgumentsPerToken = false,
+    };
+
+    private readonly Option<bool> _dropAllUsersOption = new("--drop-all-users")
+    {
+        Description = $"Do not restore any user. Creates the admin '{NewAdminName}' instead, and prints its token.",
+    };
+
+    public void AddTo(CliCommand command)
+    {
+        command.Add(_dropUserOption);
+        command.Add(_dropAllUsersOption);
+    }
+
+    /// <exception cref="CommandException">The options contradict each other, or a name is invalid.</exception>
+    public UserChanges Parse(ParseResult parsed)
+    {
+        var names = (parsed.GetValue(_dropUserOption) ?? []).Distinct().ToList();
+        var dropAll = parsed.GetValue(_dropAllUsersOption);
+        if (dropAll && names.Count > 0)
+        {
+            throw new CommandException(
+                "Give --drop-user or --drop-all-users, not both.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        if (
+            names
+                .Select(name => ResourceNameRules.Validate(name, subject: "user"))
+                .FirstOrDefault(e => e is not null) is
+            { } error
+        )
+        {
+            throw new CommandException(error, CommandException.UsageExitCode);
+        }
+
+        return new UserChanges(
+            names,
+            dropAll ? RandomNumberGenerator.GetHexString(TokenLength, lowercase: true) : null
+        );
+    }
+
+    /// <param name="DroppedUserNames">The users that were named.</param>
+    /// <param name="NewAdminToken">The token of the admin that replaces all users. Null if users are kept.</param>
+    internal sealed record UserChanges(IReadOnlyList<string> DroppedUserNames, string? NewAdminToken)
+    {
+        /// <summary>Makes these changes to the state of a backup.</summary>
+        /// <remarks>
+        /// A user that was created after the backup is not in it, but its certificates still exist. They must not
+        /// identify a later user with the same name.
+        /// </remarks>
+        /// <returns>The dropped names that the backup does not know.</returns>
+        public IReadOnlyList<string> ApplyTo(OrdoState backup, DateTimeOffset now)
+        {
+            var users = backup.AccessControl.Users;
+            if (NewAdminToken is not null)
+            {
+                backup.RecordUserRevocation(name: null, now.ToUnixTimeMilliseconds());
+                ClusterRestore.ApplyUserChanges(backup, CreateReplaceAllUsersCommands(users, NewAdminToken), now);
+                return [];
+            }
+
+            var unknown = DroppedUserNames.Except(users.Select(user => user.Name)).ToList();
+            unknown.ForEach(name => backup.RecordUserRevocation(name, now.ToUnixTimeMilliseconds()));
+            ClusterRestore.ApplyUserChanges(
+                backup,
+                DroppedUserNames.Except(unknown).Select(CreateDropUserCommand),
+                now
+            );
+            return unknown;
+        }
+
+        /// <summary>Returns the commands that replace all users with the new admin.</summary>
+        private static List<SetAccessCommand> CreateReplaceAllUsersCommands(
+            IReadOnlyList<AccessUser> users,
+            string token
+        )
+        {
+            // An admin must exist at every step, so one is dropped only after the new one was added. The others go
+            // first, which frees capacity.
+            var digest = SHA256.HashData(Encoding.UTF8.GetBytes(token));
+            var lastAdmin = users.FirstOrDefault(user => user.IsClusterAdmin)?.Name;
+            var commands = users
+                .Select(user => user.Name)
+                .Where(name => name != lastAdmin)
+                .Select(CreateDropUserCommand)
+                .ToList();
+            if (lastAdmin == NewAdminName)
+            {
+                // The user from an earlier restore is dropped, too. An update would leave its certificates valid.
+                commands.Add(CreateAddAdminCommand(InterimAdminName, digest: default));
+                commands.Add(CreateDropUserCommand(NewAdminName));
+                lastAdmin = InterimAdminName;
+            }
+
+            commands.Add(CreateAddAdminCommand(NewAdminName, digest));
+            if (lastAdmin is not null)
+            {
+                commands.Add(CreateDropUserCommand(lastAdmin));
+            }
+
+            return commands;
+        }
+
+        private static SetAccessCommand CreateAddAdminCommand(string name, ReadOnlyMemory<byte> digest) =>
+            new(name, digest, [new AccessRule(Permission.Admin, "")]);
+
+        private static SetAccessCommand CreateDropUserCommand(string name) => new(name, TokenHash: default, Rules: []);
+    }
+}

@@ -1,0 +1,84 @@
+using System.Collections.Concurrent;
+using Ordo.CommandLine;
+using Ordo.Server.Options;
+
+namespace Ordo.Cli.Local;
+
+/// <summary>
+/// Tells when the cluster can be used: a majority is ready, and every other member has ended or is late.
+/// </summary>
+internal sealed class ClusterStartupMonitor(
+    IReadOnlyList<ClusterFileMember> members,
+    Func<ClusterFileMember, CancellationToken, Task> waitUntilReady,
+    IClusterEventReporter reporter
+)
+{
+    /// <summary>Who is not ready by then is late.</summary>
+    private static readonly TimeSpan ExpectedStartupTime = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<int, TaskCompletionSource> _exitSignalsByMemberId = new(
+        members.Select(member =>
+            KeyValuePair.Create(member.Id, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously))
+        )
+    );
+
+    /// <summary>A member has ended: nobody needs to wait for it.</summary>
+    public void OnMemberExited(ClusterFileMember member) => _exitSignalsByMemberId[member.Id].TrySetResult();
+
+    /// <summary>Returns when all are ready, or when all shall stop. Late members are told one by one.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var readyTasks = members.ToDictionary(member => member, member => waitUntilReady(member, stop));
+        try
+        {
+            await WaitForQuorumAsync(readyTasks, stop);
+            var late = readyTasks.Where(entry => !entry.Value.IsCompleted).Select(entry => entry.Key).ToList();
+            reporter.OnQuorumReady([.. members.Except(late)], late);
+            await Task.WhenAll(
+                late.Select(async member =>
+                {
+                    await readyTasks[member];
+                    reporter.OnLateMemberReady(member);
+                })
+            );
+        }
+        catch (OperationCanceledException)
+        {
+            // Stopped before all were ready.
+        }
+    }
+
+    /// <summary>Waits until it is worth while to tell.</summary>
+    private async Task WaitForQuorumAsync(Dictionary<ClusterFileMember, Task> readyTasks, CancellationToken stop)
+    {
+        var gracePeriod = Task.Delay(ExpectedStartupTime, stop);
+        await Task.WhenAll(
+            readyTasks.Select(entry =>
+                Task.WhenAny(entry.Value, _exitSignalsByMemberId[entry.Key.Id].Task, gracePeriod)
+            )
+        );
+        var hasWarned = false;
+        while (readyTasks.Values.Count(entry => entry.IsCompletedSuccessfully) <= members.Count / 2)
+        {
+            var pending = readyTasks.Where(entry => !entry.Value.IsCompleted).ToList();
+
+            // That a member has ended is told elsewhere.
+            var late = pending
+                .Where(entry => !_exitSignalsByMemberId[entry.Key.Id].Task.IsCompleted)
+                .Select(entry => entry.Key.Id)
+                .ToList();
+            if (!hasWarned && late.Count > 0)
+            {
+                StandardError.WriteLine($"not ready yet: member {string.Join(", ", late)}");
+                hasWarned = true;
+            }
+
+            // When all was stopped meanwhile, these tasks say so.
+            await (
+                pending.Count > 0
+                    ? await Task.WhenAny(pending.Select(entry => entry.Value))
+                    : Task.WhenAll(readyTasks.Values)
+            );
+        }
+    }
+}

@@ -1,0 +1,77 @@
+using Ordo.CommandLine;
+using Ordo.Server.Options;
+
+namespace Ordo.Cli.Local;
+
+/// <summary>The report for people.</summary>
+internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterEventReporter
+{
+    private IReadOnlyList<ClusterFileMember> _members = [];
+
+    public void OnAllMembersStarted(IReadOnlyList<(ClusterFileMember Member, int ProcessId)> members)
+    {
+        _members = [.. members.Select(member => member.Member)];
+        WriteLine($"a cluster of {members.Count} in {dataDirectory}");
+        var table = new TextTable("member", "api", "peers", "process");
+        foreach (var (member, processId) in members)
+        {
+            var process = processId == 0 ? "-" : $"{processId}";
+            table.AddRow(
+                $"{member.Id}",
+                $"{member.Address}:{member.ApiPort}",
+                $"{member.Address}:{member.PeerPort}",
+                process
+            );
+        }
+
+        table.WriteToConsole();
+    }
+
+    public void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late)
+    {
+        var first = ready[0];
+        var isDefault = _members[0].ApiPort == ClusterFile.DefaultBasePort + 10;
+        var server = isDefault
+            ? ""
+            : $" --server {first.Address}:{string.Join(',', _members.Select(member => member.ApiPort))}";
+        var lateSuffix =
+            late.Count == 0 ? "" : $" (without member {string.Join(", ", late.Select(member => member.Id))})";
+        WriteLine($"ready{lateSuffix}: http://{first.Address}:{first.ApiPort}/");
+        WriteLine("try next, in another terminal:");
+        WriteLine($"  {ProgramName.AsInvoked} next tickets --count 3{server}");
+        WriteLine($"  curl -d '' http://{first.Address}:{first.ApiPort}/v1/sequences/tickets/next");
+        WriteLine($"  {ProgramName.AsInvoked} cluster status{server}");
+    }
+
+    public void OnLateMemberReady(ClusterFileMember member) => WriteLine($"member {member.Id} is ready too");
+
+    public void OnMemberExited(
+        ClusterFileMember member,
+        string reason,
+        string restartCommand,
+        TimeSpan? restartDelay
+    ) =>
+        WriteLine(
+            $"{FormatExit(member, reason.TrimEnd('.'))}. {FormatRestartHint(reason, restartCommand, restartDelay)}"
+        );
+
+    public void OnMemberRestarted(ClusterFileMember member, int processId) =>
+        WriteLine($"member {member.Id} was started again as process {processId}");
+
+    /// <summary>The sentence of a member that already names itself is not led by its name again.</summary>
+    private static string FormatExit(ClusterFileMember member, string reason) =>
+        reason.StartsWith($"Member {member.Id} ", StringComparison.Ordinal)
+            ? $"ended: {reason}"
+            : $"member {member.Id} ended: {reason}";
+
+    private static string FormatRestartHint(string reason, string restartCommand, TimeSpan? restartDelay) =>
+        restartDelay switch
+        {
+            { Ticks: 0 } => "It is started again now",
+            { } wait => $"It is started again in {Math.Max(0.1, wait.TotalSeconds):0.#} s",
+            _ when MemberProcess.WasStoppedExternally(reason) => $"Start it again with: {restartCommand}",
+            _ => $"Once that is mended, start it again with: {restartCommand}",
+        };
+
+    private static void WriteLine(string line) => Console.Out.WriteLine(line);
+}

@@ -1,0 +1,91 @@
+using System.Text.Json;
+
+namespace Ordo.Client;
+
+/// <summary>Encodes and decodes the checkpoints of a replica. It never returns an unverified checkpoint.</summary>
+/// <remarks>A checkpoint is one line of JSON with the stored results, followed by the serialized state.</remarks>
+internal sealed class CheckpointCodec<TState>
+    where TState : class, new()
+{
+    private const byte ResultsStateSeparator = (byte)'\n';
+
+    private readonly IReplicaSerializer<TState> _serializer;
+
+    /// <param name="serializer">The application's serializer, or null for the default.</param>
+    /// <exception cref="ArgumentException">The state cannot be saved. The message names the field at fault.</exception>
+    public CheckpointCodec(IReplicaSerializer<TState>? serializer)
+    {
+        try
+        {
+            // The initial state shows what the declared types do not, such as a comparer made from a lambda.
+            _serializer = serializer ?? new DefaultSerializer();
+            EncodeAndVerify(new TState(), []);
+        }
+        catch (NotSupportedException failure)
+        {
+            throw new ArgumentException($"{typeof(TState).Name} cannot be replicated. {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>Creates a checkpoint, and verifies that decoding it restores an equal state.</summary>
+    /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
+    public byte[] EncodeAndVerify(TState state, IEnumerable<StoredCommandResult> results) =>
+        CombineStateAndResults(EncodeAndVerifyState(state), results);
+
+    /// <summary>Creates a checkpoint from the output of <see cref="EncodeAndVerifyState"/>.</summary>
+    public static byte[] CombineStateAndResults(byte[] state, IEnumerable<StoredCommandResult> results) =>
+        [.. JsonSerializer.SerializeToUtf8Bytes(results), ResultsStateSeparator, .. state];
+
+    /// <summary>Serializes a state, and verifies that a checkpoint with these bytes restores an equal state.</summary>
+    /// <exception cref="NotSupportedException">The state cannot be saved, or it would not be restored.</exception>
+    public byte[] EncodeAndVerifyState(TState state)
+    {
+        var data = _serializer.Serialize(state);
+        if (
+            ObjectGraphComparer.FindStateDifference(state, Decode(CombineStateAndResults(data, [])).State) is
+            { } difference
+        )
+        {
+            throw new NotSupportedException(
+                $"A checkpoint would lose state: after restoring it, {difference}. Make the serializer restore this "
+                    + "field, or mark the field [NonSerialized] if it is not state."
+            );
+        }
+
+        return data;
+    }
+
+    /// <exception cref="NotSupportedException">This version of the application cannot read the checkpoint.</exception>
+    public (TState State, StoredCommandResult[] Results) Decode(ReadOnlyMemory<byte> checkpoint)
+    {
+        try
+        {
+            var separatorIndex = checkpoint.Span.IndexOf(ResultsStateSeparator);
+            if (separatorIndex < 0)
+            {
+                throw new JsonException("It was not written by a replica.");
+            }
+
+            var results = JsonSerializer.Deserialize<StoredCommandResult[]>(checkpoint.Span[..separatorIndex]) ?? [];
+            var state = _serializer.Deserialize(checkpoint[(separatorIndex + 1)..])
+                ?? throw new JsonException("It is empty.");
+            return (state, results);
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            throw new NotSupportedException($"The checkpoint cannot be read. {failure.Message}", failure);
+        }
+    }
+
+    private sealed class DefaultSerializer : IReplicaSerializer<TState>
+    {
+        private readonly FieldSerializer _fieldSerializer = new(typeof(TState), typeof(TState).Assembly);
+
+        public byte[] Serialize(TState state) =>
+            _fieldSerializer.UnsupportedTypeError is { } error
+                ? throw new NotSupportedException(error)
+                : _fieldSerializer.Serialize(state);
+
+        public TState Deserialize(ReadOnlyMemory<byte> data) => (TState)_fieldSerializer.Deserialize(data)!;
+    }
+}

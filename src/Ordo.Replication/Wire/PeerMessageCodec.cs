@@ -1,0 +1,330 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication.Wire;
+
+/// <summary>
+/// Peer messages ↔ bytes: one byte for the kind, then the fields in their order (docs/FORMATS.md, "Peer wire").
+/// </summary>
+/// <remarks>Reading never throws on bad bytes; commands in a message read are slices of the frame.</remarks>
+public static class PeerMessageCodec
+{
+    /// <summary>What fits into a frame at its smallest.</summary>
+    private const int MaxForwardedCommands = PeerFrameCodec.MaxPayloadBytes / 2;
+
+    private enum MessageKind : byte
+    {
+        PreVoteRequest = 1,
+        PreVoteReply = 2,
+        VoteRequest = 3,
+        VoteReply = 4,
+        AppendRequest = 5,
+        AppendAccepted = 6,
+        AppendRejected = 7,
+        Heartbeat = 8,
+        HeartbeatReply = 9,
+        CommitNotice = 10,
+        ReadIndexRequest = 11,
+        ReadIndexReply = 12,
+        SnapshotChunk = 13,
+        SnapshotProgress = 14,
+        TimeoutNow = 15,
+        ForwardedCommands = 32,
+        ForwardRejected = 33,
+        MemberStatus = 34,
+    }
+
+    public static void Write(ByteWriter writer, PeerMessage message)
+    {
+        switch (message)
+        {
+            case RaftMessage m:
+                WriteRaftMessage(writer, m);
+                break;
+            case ForwardedCommands m:
+                writer.WriteByte((byte)MessageKind.ForwardedCommands);
+                WriteForwardedCommands(writer, m);
+                break;
+            case ForwardRejected m:
+                writer.WriteByte((byte)MessageKind.ForwardRejected);
+                writer.WriteVarUInt64(m.Incarnation);
+                writer.WriteVarUInt64(m.ExpectedCommandNumber);
+                writer.WriteBool(m.HasMissingCommands);
+                writer.WriteString(m.Reason ?? "");
+                break;
+            case MemberStatus m:
+                writer.WriteByte((byte)MessageKind.MemberStatus);
+                writer.WriteByte((byte)m.Role);
+                writer.WriteVarInt64(m.AppliedIndex.Value);
+                writer.WriteVarInt64(m.ClusterTimeReport.ClusterTimeMs);
+                writer.WriteBool(m.ClusterTimeReport.IsConfirmedByLeader);
+                m.LastFlushedRecord.Write(writer);
+                writer.WriteUInt64(m.StateHash.ContentHash);
+                writer.WriteUInt64(m.StateHash.ResultChainHash);
+                m.QuotaCapacity.WriteFields(writer);
+                break;
+            default:
+                throw CreateUnsupportedMessageException(message);
+        }
+    }
+
+    /// <summary>
+    /// Reads one message that fills the whole payload; null when it is malformed or of an unknown kind.
+    /// </summary>
+    public static PeerMessage? TryRead(ReadOnlyMemory<byte> payload)
+    {
+        var reader = new ByteReader(payload.Span);
+        var kind = (MessageKind)reader.ReadByte();
+        PeerMessage? message = kind switch
+        {
+            MessageKind.ForwardedCommands => ReadForwardedCommands(ref reader, payload),
+            MessageKind.ForwardRejected => new ForwardRejected(
+                reader.ReadVarUInt64(),
+                reader.ReadVarUInt64(),
+                reader.ReadBool(),
+                reader.ReadString() is { Length: > 0 } reason ? reason : null
+            ),
+            MessageKind.MemberStatus => new MemberStatus(
+                ReadRole(ref reader),
+                ReadLogIndex(ref reader),
+                new ClusterTimeReport(reader.ReadVarInt64(), reader.ReadBool()),
+                IncarnationRecord.Read(ref reader),
+                new StateHash(reader.ReadUInt64(), reader.ReadUInt64()),
+                Quotas.Read(ref reader)
+            ),
+            _ => ReadRaftMessage(kind, ref reader, payload),
+        };
+        return reader.IsFullyConsumed ? message : null;
+    }
+
+    private static ConsensusRole ReadRole(ref ByteReader reader)
+    {
+        var role = (ConsensusRole)reader.ReadByte();
+        if (role > ConsensusRole.Leader)
+        {
+            reader.MarkFailed();
+        }
+
+        return role;
+    }
+
+    private static void WriteRaftMessage(ByteWriter writer, RaftMessage message)
+    {
+        switch (message)
+        {
+            case PreVoteRequest m:
+                WriteKindTermAndFields(
+                    writer,
+                    MessageKind.PreVoteRequest,
+                    m,
+                    m.LastLogIndex.Value,
+                    m.LastLogTerm.Value
+                );
+                break;
+            case PreVoteReply m:
+                WriteKindTermAndFields(writer, MessageKind.PreVoteReply, m);
+                writer.WriteBool(m.Granted);
+                break;
+            case VoteRequest m:
+                WriteKindTermAndFields(writer, MessageKind.VoteRequest, m, m.LastLogIndex.Value, m.LastLogTerm.Value);
+                writer.WriteBool(m.IsLeadershipTransfer);
+                break;
+            case VoteReply m:
+                WriteKindTermAndFields(writer, MessageKind.VoteReply, m);
+                writer.WriteBool(m.Granted);
+                break;
+            case AppendRequest m:
+                WriteKindTermAndFields(
+                    writer,
+                    MessageKind.AppendRequest,
+                    m,
+                    m.PrevLogIndex.Value,
+                    m.PrevLogTerm.Value,
+                    m.LeaderCommit.Value
+                );
+                RaftEntryCodec.Write(writer, m.Entries.Span);
+                break;
+            case AppendAccepted m:
+                WriteKindTermAndFields(writer, MessageKind.AppendAccepted, m, m.MatchIndex.Value);
+                break;
+            case AppendRejected m:
+                WriteKindTermAndFields(
+                    writer,
+                    MessageKind.AppendRejected,
+                    m,
+                    m.RejectedIndex.Value,
+                    m.HintIndex.Value,
+                    m.HintTerm.Value
+                );
+                break;
+            case Heartbeat m:
+                WriteKindTermAndFields(writer, MessageKind.Heartbeat, m, m.LeaderCommit.Value, m.Round);
+                break;
+            case HeartbeatReply m:
+                WriteKindTermAndFields(
+                    writer,
+                    MessageKind.HeartbeatReply,
+                    m,
+                    m.Round,
+                    m.ReceivedIndex.Value,
+                    m.MatchIndex.Value
+                );
+                break;
+            case CommitNotice m:
+                WriteKindTermAndFields(writer, MessageKind.CommitNotice, m, m.LeaderCommit.Value);
+                break;
+            case ReadIndexRequest m:
+                WriteKindTermAndFields(writer, MessageKind.ReadIndexRequest, m, m.RequestId);
+                break;
+            case ReadIndexReply m:
+                WriteKindTermAndFields(writer, MessageKind.ReadIndexReply, m, m.RequestId, m.ReadIndex.Value);
+                break;
+            case SnapshotChunk m:
+                WriteKindTermAndFields(
+                    writer,
+                    MessageKind.SnapshotChunk,
+                    m,
+                    m.LastIncludedIndex.Value,
+                    m.LastIncludedTerm.Value,
+                    m.Offset,
+                    m.TotalBytes
+                );
+                writer.WriteLengthPrefixedBytes(m.Bytes.Span);
+                break;
+            case SnapshotProgress m:
+                WriteKindTermAndFields(
+                    writer,
+                    MessageKind.SnapshotProgress,
+                    m,
+                    m.LastIncludedIndex.Value,
+                    m.NextOffset
+                );
+                break;
+            case TimeoutNow m:
+                WriteKindTermAndFields(writer, MessageKind.TimeoutNow, m);
+                break;
+            default:
+                throw CreateUnsupportedMessageException(message);
+        }
+    }
+
+    private static PeerMessage? ReadRaftMessage(MessageKind kind, ref ByteReader reader, ReadOnlyMemory<byte> payload)
+    {
+        var term = ReadTerm(ref reader);
+        return kind switch
+        {
+            MessageKind.PreVoteRequest => new PreVoteRequest(term, ReadLogIndex(ref reader), ReadTerm(ref reader)),
+            MessageKind.PreVoteReply => new PreVoteReply(term, reader.ReadBool()),
+            MessageKind.VoteRequest => new VoteRequest(
+                term,
+                ReadLogIndex(ref reader),
+                ReadTerm(ref reader),
+                reader.ReadBool()
+            ),
+            MessageKind.VoteReply => new VoteReply(term, reader.ReadBool()),
+            MessageKind.AppendRequest => ReadAppendRequest(term, ref reader, payload),
+            MessageKind.AppendAccepted => new AppendAccepted(term, ReadLogIndex(ref reader)),
+            MessageKind.AppendRejected => new AppendRejected(
+                term,
+                ReadLogIndex(ref reader),
+                ReadLogIndex(ref reader),
+                ReadTerm(ref reader)
+            ),
+            MessageKind.Heartbeat => new Heartbeat(term, ReadLogIndex(ref reader), reader.ReadVarInt64()),
+            MessageKind.HeartbeatReply => new HeartbeatReply(
+                term,
+                reader.ReadVarInt64(),
+                ReadLogIndex(ref reader),
+                ReadLogIndex(ref reader)
+            ),
+            MessageKind.CommitNotice => new CommitNotice(term, ReadLogIndex(ref reader)),
+            MessageKind.ReadIndexRequest => new ReadIndexRequest(term, reader.ReadVarInt64()),
+            MessageKind.ReadIndexReply => new ReadIndexReply(term, reader.ReadVarInt64(), ReadLogIndex(ref reader)),
+            MessageKind.SnapshotChunk => new SnapshotChunk(
+                term,
+                ReadLogIndex(ref reader),
+                ReadTerm(ref reader),
+                reader.ReadVarInt64(),
+                reader.ReadVarInt64(),
+                ReadLengthPrefixedSlice(ref reader, payload)
+            ),
+            MessageKind.SnapshotProgress => new SnapshotProgress(term, ReadLogIndex(ref reader), reader.ReadVarInt64()),
+            MessageKind.TimeoutNow => new TimeoutNow(term),
+            _ => null,
+        };
+    }
+
+    private static AppendRequest ReadAppendRequest(Term term, ref ByteReader reader, ReadOnlyMemory<byte> payload)
+    {
+        var prevLogIndex = ReadLogIndex(ref reader);
+        var prevLogTerm = ReadTerm(ref reader);
+        var leaderCommit = ReadLogIndex(ref reader);
+        return new AppendRequest(
+            term,
+            prevLogIndex,
+            prevLogTerm,
+            leaderCommit,
+            RaftEntryCodec.Read(ref reader, payload, prevLogIndex)
+        );
+    }
+
+    private static void WriteForwardedCommands(ByteWriter writer, ForwardedCommands message)
+    {
+        writer.WriteVarUInt64(message.Incarnation);
+        writer.WriteVarUInt64(message.FirstCommandNumber);
+        writer.WriteVarUInt64((ulong)message.Commands.Count);
+        foreach (var command in message.Commands)
+        {
+            writer.WriteLengthPrefixedBytes(command.Span);
+        }
+    }
+
+    private static ForwardedCommands ReadForwardedCommands(ref ByteReader reader, ReadOnlyMemory<byte> payload)
+    {
+        var incarnation = reader.ReadVarUInt64();
+        var first = reader.ReadVarUInt64();
+        var count = reader.ReadBoundedVarInt32(Math.Min(MaxForwardedCommands, reader.RemainingBytes));
+        var commands = new List<ReadOnlyMemory<byte>>(count);
+        for (var i = 0; i < count && !reader.HasFailed; i++)
+        {
+            commands.Add(ReadLengthPrefixedSlice(ref reader, payload));
+        }
+
+        if (first == 0 || commands.Count == 0)
+        {
+            reader.MarkFailed();
+        }
+
+        return new ForwardedCommands(incarnation, first, commands);
+    }
+
+    private static ReadOnlyMemory<byte> ReadLengthPrefixedSlice(ref ByteReader reader, ReadOnlyMemory<byte> payload)
+    {
+        var length = reader.ReadLengthPrefixedBytes().Length;
+        return payload.Slice(reader.Position - length, length);
+    }
+
+    private static LogIndex ReadLogIndex(ref ByteReader reader) => RaftEntryCodec.ReadLogIndex(ref reader);
+
+    private static Term ReadTerm(ref ByteReader reader) => RaftEntryCodec.ReadTerm(ref reader);
+
+    /// <summary>What every message of the order begins with: its kind, its term, and its numbers.</summary>
+    private static void WriteKindTermAndFields(
+        ByteWriter writer,
+        MessageKind kind,
+        RaftMessage message,
+        params ReadOnlySpan<long> fields
+    )
+    {
+        writer.WriteByte((byte)kind);
+        writer.WriteVarInt64(message.Term.Value);
+        foreach (var number in fields)
+        {
+            writer.WriteVarInt64(number);
+        }
+    }
+
+    private static ArgumentException CreateUnsupportedMessageException(PeerMessage message) =>
+        new($"{message.GetType().Name} does not travel.", nameof(message));
+}

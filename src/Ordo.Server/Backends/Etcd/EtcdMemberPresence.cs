@@ -1,0 +1,93 @@
+using Grpc.Core;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>What members know of each other through etcd: who runs, how far each is, and who makes the age.</summary>
+/// <remarks>Each has a lease, with which its keys go when it has ended.</remarks>
+internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore keys, LogBackendContext context)
+{
+    private const int LeaseTtlSeconds = 5;
+
+    private readonly MemberId _selfId = context.LocalHandshake.From;
+    private readonly Dictionary<string, long> _seenHandshakeRevisionByKey = [];
+    private long _leaseId;
+
+    /// <summary>What the member said last of itself.</summary>
+    public MemberStatus? LocalStatus { get; set; }
+
+    /// <summary>Gives the member what the others say, as if it were connected to them.</summary>
+    public void PostPeerStatusToMember(EtcdReadResult result)
+    {
+        foreach (
+            var peer in context
+                .LocalHandshake.SenderConfiguration!.Members.Select(entry => entry.Id)
+                .Where(id => id != _selfId && id != BootstrapMachine.ExternalBackendMemberId)
+        )
+        {
+            if (
+                result[$"members/{peer}"] is { } handshake
+                && _seenHandshakeRevisionByKey.GetValueOrDefault(handshake.RelativeKey) != handshake.ModRevision
+            )
+            {
+                _seenHandshakeRevisionByKey[handshake.RelativeKey] = handshake.ModRevision;
+                context.PostInput(new HandshakeReceivedInput(handshake.ValueAsHandshake));
+            }
+
+            context.PostInput(
+                result[$"status/{peer}"] is { } status
+                    ? new PeerMessageInput(peer, status.DecodeMessage<MemberStatus>())
+                    : new PeerDisconnectedInput(peer)
+            );
+        }
+    }
+
+    /// <summary>
+    /// Shows that the member runs, and gives whether it makes the age. Two that do so for a moment do no harm.
+    /// </summary>
+    public async Task<bool> PublishStatusAndTryClaimClockAsync(EtcdReadResult result)
+    {
+        try
+        {
+            if (_leaseId == 0 || await etcd.RenewLeaseAsync(_leaseId) is { TTL: <= 0 })
+            {
+                _leaseId = (
+                    await etcd.CallWithRetryAsync(
+                        (server, call) =>
+                            new Lease.LeaseClient(server).LeaseGrantAsync(
+                                new LeaseGrantRequest { TTL = LeaseTtlSeconds },
+                                call
+                            )
+                    )
+                ).ID;
+            }
+
+            var published = result[$"status/{_selfId}"];
+            if (
+                LocalStatus is { } status
+                && (
+                    published?.LeaseId != _leaseId
+                    || published.DecodeMessage<MemberStatus>().AppliedIndex != status.AppliedIndex
+                )
+            )
+            {
+                await keys.WriteAsync(
+                    keys.CreatePutOp($"status/{_selfId}", EtcdKeyValue.EncodeMessage(status), _leaseId)
+                );
+            }
+
+            return result["age"] is { } clockOwner
+                ? clockOwner.LeaseId == _leaseId
+                : await keys.WriteIfAsync(
+                    keys.CreateAbsentCondition("age"),
+                    keys.CreatePutOp("age", $"{_selfId}", _leaseId)
+                );
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
+        {
+            return false; // The lease has ended before it was used.
+        }
+    }
+}

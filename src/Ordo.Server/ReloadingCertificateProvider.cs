@@ -1,0 +1,261 @@
+using System.Net.Security;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Microsoft.AspNetCore.Server.Kestrel.Https;
+using Microsoft.Extensions.Logging;
+using Ordo.Server.Options;
+using Ordo.Server.Runtime;
+using Ordo.Shared;
+
+namespace Ordo.Server;
+
+/// <summary>The certificates of a member, read at the start, and again when their files have changed.</summary>
+internal sealed partial class ReloadingCertificateProvider
+{
+    /// <summary>The pause after a failed reload. Without it, every handshake would parse the files again.</summary>
+    internal static readonly TimeSpan ReloadRetryInterval = TimeSpan.FromSeconds(1);
+
+    private readonly TlsFilePaths _filePaths;
+    private readonly ILogger _log;
+    private readonly TimeProvider _time;
+    private readonly Lock _lock = new();
+    private string _loadedFileTimestampsKey;
+    private string? _failedFileTimestampsKey;
+    private long _reloadFailedAt;
+    private MemberCertificates _currentCertificates;
+
+    private ReloadingCertificateProvider(TlsFilePaths files, ILogger log, TimeProvider time)
+    {
+        (_filePaths, _log, _time) = (files, log, time);
+
+        // The version comes first, so that a change during the read causes a reload.
+        _loadedFileTimestampsKey = GetFileTimestampsKey(files);
+        _currentCertificates = LoadCertificates(files, time.GetUtcNow());
+    }
+
+    /// <summary>Whether members speak TLS to each other.</summary>
+    public bool HasCa => _filePaths.CaPath.Length > 0;
+
+    /// <summary>
+    /// The certificates for a new connection. If changed files cannot be loaded, the old certificates stay in use and
+    /// the error is logged once. The cause may be temporary, so the reload is repeated after
+    /// <see cref="ReloadRetryInterval"/>, or as soon as the files change again.
+    /// </summary>
+    public MemberCertificates Current
+    {
+        get
+        {
+            lock (_lock)
+            {
+                var version = GetFileTimestampsKey(_filePaths);
+                var failedRecently =
+                    version == _failedFileTimestampsKey && _time.GetElapsedTime(_reloadFailedAt) < ReloadRetryInterval;
+                if (version != _loadedFileTimestampsKey && !failedRecently)
+                {
+                    Reload(version);
+                }
+
+                return _currentCertificates;
+            }
+        }
+    }
+
+    /// <summary>Reads and checks the files; null when there are none, which is no TLS.</summary>
+    public static ReloadingCertificateProvider? Load(
+        TlsFilePaths files,
+        ILoggerFactory loggerFactory,
+        TimeProvider? time = null
+    ) =>
+        files.CertificatePath.Length == 0
+            ? null
+            : new(files, loggerFactory.CreateLogger<ReloadingCertificateProvider>(), time ?? TimeProvider.System);
+
+    /// <summary>For Kestrel, which asks for each connection.</summary>
+    /// <param name="membersOnly">Whether only members may connect.</param>
+    public TlsHandshakeCallbackOptions CreateHandshakeOptions(bool membersOnly = false) =>
+        new() { OnConnection = _ => ValueTask.FromResult(Current.CreateTlsServerOptions(requireMember: membersOnly)) };
+
+    private void Reload(string version)
+    {
+        try
+        {
+            // Handshakes in progress may still use the old certificate, so it is left to the garbage collector.
+            _currentCertificates = LoadCertificates(_filePaths, _time.GetUtcNow());
+            (_loadedFileTimestampsKey, _failedFileTimestampsKey) = (version, null);
+            LogReloaded(_filePaths.CertificatePath);
+        }
+        catch (Exception failure) when (failure is ServerStartException or CryptographicException)
+        {
+            if (version != _failedFileTimestampsKey)
+            {
+                LogReloadFailed(failure.Message);
+            }
+
+            (_failedFileTimestampsKey, _reloadFailedAt) = (version, _time.GetTimestamp());
+        }
+    }
+
+    private static MemberCertificates LoadCertificates(TlsFilePaths files, DateTimeOffset now)
+    {
+        var certificates = ReadFile(SettingDefinitions.TlsCertificateFile, files.CertificatePath);
+        var key = ReadFile(SettingDefinitions.TlsKeyFile, files.PrivateKeyPath);
+        X509Certificate2Collection chain = [];
+        X509Certificate2Collection caCertificates = [];
+        X509Certificate2? certificateWithKey = null;
+        try
+        {
+            ImportPem(chain, SettingDefinitions.TlsCertificateFile, files.CertificatePath, certificates);
+            using var leaf = chain[0];
+            chain.RemoveAt(0);
+            EnsureSupportedKeyType(leaf, files);
+            var errorText = key.Contains("ENCRYPTED", StringComparison.Ordinal)
+                ? "no private key without a password"
+                : $"no private key in PEM that belongs to {SettingDefinitions.TlsCertificateFile.Key}, '{files.CertificatePath}'";
+            ParseOrThrow(SettingDefinitions.TlsKeyFile, files.PrivateKeyPath, errorText, () =>
+                certificateWithKey = PemCertificate.Parse(certificates, key)
+            );
+            EnsureWithinValidityPeriod(leaf, files, now);
+            if (files.CaPath.Length > 0)
+            {
+                ImportPem(
+                    caCertificates,
+                    SettingDefinitions.TlsCaFile,
+                    files.CaPath,
+                    ReadFile(SettingDefinitions.TlsCaFile, files.CaPath)
+                );
+            }
+
+            return new MemberCertificates(
+                SslStreamCertificateContext.Create(certificateWithKey!, chain, offline: true),
+                caCertificates
+            );
+        }
+        catch
+        {
+            certificateWithKey?.Dispose();
+            foreach (var certificate in chain.Concat(caCertificates))
+            {
+                certificate.Dispose();
+            }
+
+            throw;
+        }
+    }
+
+    private static void ImportPem(
+        X509Certificate2Collection collection,
+        SettingDefinition setting,
+        string path,
+        string pem
+    )
+    {
+        ParseOrThrow(setting, path, "no certificate in PEM", () => collection.ImportFromPem(pem));
+        if (collection.Count == 0)
+        {
+            throw CreateFileException(setting, path, "it holds no certificate in PEM.");
+        }
+    }
+
+    /// <summary>Returns a text that changes whenever one of the files does.</summary>
+    private static string GetFileTimestampsKey(TlsFilePaths files) =>
+        $"{GetWriteTime(files.CertificatePath)} {GetWriteTime(files.PrivateKeyPath)} {GetWriteTime(files.CaPath)}";
+
+    /// <summary>Follows links, because a mounted secret changes by its link. Returns 0 for no file.</summary>
+    private static long GetWriteTime(string path)
+    {
+        if (path.Length == 0)
+        {
+            return 0;
+        }
+
+        try
+        {
+            var target = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
+            return File.GetLastWriteTimeUtc(target).Ticks;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            return 0; // Reading the file reports the cause.
+        }
+    }
+
+    /// <summary>.NET cannot use Ed25519 or Ed448 keys for TLS, and reports them as if the key did not match.</summary>
+    private static void EnsureSupportedKeyType(X509Certificate2 leaf, TlsFilePaths files)
+    {
+        const string ed25519 = "1.3.101.112"; // RFC 8410, section 3.
+        const string ed448 = "1.3.101.113";
+        if (leaf.GetKeyAlgorithm() is ed25519 or ed448)
+        {
+            throw CreateFileException(
+                SettingDefinitions.TlsCertificateFile,
+                files.CertificatePath,
+                "Ed25519 and Ed448 keys are not supported. Use a certificate with an RSA or ECDSA key."
+            );
+        }
+    }
+
+    private static void EnsureWithinValidityPeriod(X509Certificate2 leaf, TlsFilePaths files, DateTimeOffset now)
+    {
+        var (notBefore, notAfter) = (new DateTimeOffset(leaf.NotBefore), new DateTimeOffset(leaf.NotAfter));
+        if (now < notBefore || now >= notAfter)
+        {
+            throw CreateFileException(
+                SettingDefinitions.TlsCertificateFile,
+                files.CertificatePath,
+                $"it is valid from {notBefore:u} to {notAfter:u}, and now is {now:u}."
+            );
+        }
+    }
+
+    private static string ReadFile(SettingDefinition setting, string path)
+    {
+        try
+        {
+            return File.ReadAllText(path);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw CreateFileException(
+                setting,
+                path,
+                failure is FileNotFoundException or DirectoryNotFoundException
+                    ? "there is no such file."
+                    : $"it cannot be read: {failure.Message}",
+                failure
+            );
+        }
+    }
+
+    private static void ParseOrThrow(SettingDefinition setting, string path, string errorText, Action parse)
+    {
+        try
+        {
+            parse();
+        }
+        catch (Exception failure) when (failure is CryptographicException or ArgumentException)
+        {
+            throw CreateFileException(setting, path, $"it holds {errorText}.", failure);
+        }
+    }
+
+    private static ServerStartException CreateFileException(
+        SettingDefinition setting,
+        string path,
+        string reason,
+        Exception? cause = null
+    ) => new($"{setting.Key} is '{path}': {reason}", cause ?? new CryptographicException(reason));
+
+    [LoggerMessage(
+        EventId = 1,
+        Level = LogLevel.Information,
+        Message = "{Certificate} has changed, and counts for new connections."
+    )]
+    private partial void LogReloaded(string certificate);
+
+    [LoggerMessage(
+        EventId = 2,
+        Level = LogLevel.Error,
+        Message = "The certificates have changed, and the old ones are used further: {Reason}"
+    )]
+    private partial void LogReloadFailed(string reason);
+}

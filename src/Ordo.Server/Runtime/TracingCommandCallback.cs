@@ -1,0 +1,149 @@
+using System.Diagnostics;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>The times that the spans of a member's commands are made of; noted only while somebody listens.</summary>
+internal sealed class MemberTraceTimings
+{
+    /// <summary>The source of every member's spans.</summary>
+    public static readonly ActivitySource ActivitySource = new(MemberMetrics.MeterName);
+
+    private const int MaxRecentFlushes = 16; // A command sees one or two; one that waits long for a majority need not list them all.
+
+    private readonly Lock _lock = new();
+    private readonly Queue<(Instant Start, Instant End)> _recentFlushes = new(MaxRecentFlushes);
+
+    /// <summary>When the loop began its newest turn.</summary>
+    public Instant StepStartedAt { get; set; }
+
+    /// <summary>Notes a flush that is over just now.</summary>
+    public void RecordFlush(TimeSpan duration)
+    {
+        if (!ActivitySource.HasListeners())
+        {
+            return;
+        }
+
+        var now = StepClock.Now;
+        lock (_lock)
+        {
+            if (_recentFlushes.Count == MaxRecentFlushes)
+            {
+                _recentFlushes.Dequeue();
+            }
+
+            _recentFlushes.Enqueue((now + -duration, now));
+        }
+    }
+
+    public List<(Instant Start, Instant End)> GetFlushesSince(Instant since)
+    {
+        lock (_lock)
+        {
+            return [.. _recentFlushes.Where(flush => flush.Start >= since)];
+        }
+    }
+}
+
+/// <summary>
+/// Tells the trace of its caller how a command went: it waited for the loop, was ordered and flushed, and applied.
+/// </summary>
+/// <remarks>
+/// All spans are made when it is over, of times that were noted, so that a command without a trace costs nothing.
+/// </remarks>
+internal sealed class TracingCommandCallback(
+    ICommandCallback caller,
+    string operation,
+    ActivityContext parent,
+    int member,
+    MemberTraceTimings traces
+) : ICommandCallback
+{
+    private readonly Instant _submittedAt = StepClock.Now;
+    private Instant _dequeuedAt = Instant.DistantFuture;
+
+    /// <summary>The loop has it, and begins a turn.</summary>
+    public void OnDequeued() => _dequeuedAt = StepClock.Now;
+
+    public void OnCompleted(in CommandResult result)
+    {
+        EmitSpansSafely(result.Status == CommandStatus.Ok ? null : $"{result.Status}");
+        caller.OnCompleted(result);
+    }
+
+    public void OnFailed(in Failure failure)
+    {
+        EmitSpansSafely(failure.Reason);
+        caller.OnFailed(failure);
+    }
+
+    private void EmitSpansSafely(string? error)
+    {
+        var current = Activity.Current;
+        try
+        {
+            EmitSpans(error, StepClock.Now);
+        }
+#pragma warning disable CA1031 // Listeners are the program's, and may throw: that is told as of a task nobody waits for, and the loop goes on.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            _ = Task.FromException(failure);
+        }
+
+        Activity.Current = current;
+    }
+
+    private void EmitSpans(string? error, Instant now)
+    {
+        var utcNow = DateTimeOffset.UtcNow;
+        var kind = parent.IsRemote ? ActivityKind.Server : ActivityKind.Internal;
+        using var commandSpan = MemberTraceTimings.ActivitySource.StartActivity(
+            $"ordo.{operation}",
+            kind,
+            parent,
+            startTime: ToUtc(_submittedAt)
+        );
+        if (commandSpan is null)
+        {
+            return;
+        }
+
+        commandSpan.SetTag("ordo.member", member);
+        commandSpan.SetStatus(error is null ? ActivityStatusCode.Unset : ActivityStatusCode.Error, error);
+        var dequeuedAt = Instant.Min(_dequeuedAt, now);
+        var appliedAt = Instant.Max(dequeuedAt, Instant.Min(traces.StepStartedAt, now));
+        AddSpan("ordo.queue", _submittedAt, dequeuedAt);
+        using (
+            var replicationSpan = MemberTraceTimings.ActivitySource.StartActivity(
+                "ordo.replicate",
+                ActivityKind.Internal,
+                commandSpan.Context,
+                startTime: ToUtc(dequeuedAt)
+            )
+        )
+        {
+            traces.GetFlushesSince(dequeuedAt).ForEach(flush => AddSpan("ordo.flush", flush.Start, flush.End));
+            replicationSpan?.SetEndTime(ToUtc(appliedAt).UtcDateTime);
+        }
+
+        AddSpan("ordo.apply", appliedAt, now);
+        commandSpan.SetEndTime(utcNow.UtcDateTime);
+
+        DateTimeOffset ToUtc(Instant instant) => utcNow - (now - instant);
+
+        void AddSpan(string name, Instant start, Instant end)
+        {
+            using var span = MemberTraceTimings.ActivitySource.StartActivity(
+                name,
+                ActivityKind.Internal,
+                parentContext: default,
+                startTime: ToUtc(start)
+            );
+            span?.SetEndTime(ToUtc(end).UtcDateTime);
+        }
+    }
+}

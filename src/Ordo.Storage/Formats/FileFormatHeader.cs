@@ -1,0 +1,60 @@
+using System.Buffers.Binary;
+using Ordo.Primitives;
+
+namespace Ordo.Storage;
+
+/// <summary>
+/// The first 16 bytes of every file, in every version to come: an older program tells a newer file from a damaged one.
+/// </summary>
+internal sealed record FileFormatHeader(ulong Magic, uint Version)
+{
+    public const int Size = 16;
+
+    public static readonly FileFormatHeader WalSegmentFormat = new(
+        BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8),
+        2
+    );
+    public static readonly FileFormatHeader SnapshotFormat = new(
+        BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8),
+        2
+    );
+    public static readonly FileFormatHeader AtomicFileFormat = new(
+        BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8),
+        2
+    );
+
+    public void Write(Span<byte> header)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(header, Magic);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[8..], Version);
+        BinaryPrimitives.WriteUInt32LittleEndian(header[12..], Crc32C.Compute(header[..12]));
+    }
+
+    /// <summary>Whether a header starts as it should; false means damage.</summary>
+    /// <exception cref="FormatTooNewException">It starts as one of a later version.</exception>
+    /// <exception cref="FormatTooOldException">The file has an earlier version.</exception>
+    public bool MatchesMagicAndVersion(ReadOnlySpan<byte> header, string file)
+    {
+        if (
+            header.Length < Size
+            || BinaryPrimitives.ReadUInt64LittleEndian(header) != Magic
+            || BinaryPrimitives.ReadUInt32LittleEndian(header[12..]) != Crc32C.Compute(header[..12])
+        )
+        {
+            return false;
+        }
+
+        var version = BinaryPrimitives.ReadUInt32LittleEndian(header[8..]);
+        if (version > Version)
+        {
+            throw new FormatTooNewException(file, version, Version);
+        }
+
+        if (version > 0 && version < Version)
+        {
+            throw new FormatTooOldException(file, version, Version);
+        }
+
+        return version == Version;
+    }
+}

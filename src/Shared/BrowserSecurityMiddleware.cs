@@ -1,0 +1,95 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Ordo.CommandLine;
+
+namespace Ordo.Shared;
+
+/// <summary>
+/// Applies <c>BrowserPolicy</c> in a web server that has no settings file: <c>ordo lab</c> and the reference
+/// systems. The allowed hosts and origins come from environment variables.
+/// </summary>
+internal sealed class BrowserSecurityMiddleware
+{
+    // These are also the environment variables for a member's settings of the same meaning.
+    private const string AllowedHostsVariable = "ORDO_HTTP__ALLOWEDHOSTS";
+    private const string AllowedOriginsVariable = "ORDO_HTTP__ALLOWEDORIGINS";
+
+    /// <summary>The DNS name by which clients reach the ports, if it is not the name of this machine.</summary>
+    public string? PublicHostName { get; init; }
+
+    /// <summary>Reads an environment variable. The default reads those of this process.</summary>
+    public Func<string, string?> GetEnvironmentVariable { get; init; } = Environment.GetEnvironmentVariable;
+
+    /// <summary>Returns whether an origin is a server of the same system, whose pages may call this one.</summary>
+    public Func<Uri, bool> IsPeerOrigin { get; init; } = _ => false;
+
+    /// <summary>Returns whether a GET request has a side effect. By default none has.</summary>
+    public Func<HttpRequest, bool> IsStateChangingGet { get; init; } = _ => false;
+
+    /// <summary>Adds the checks to an application whose services include <c>AddCors</c>.</summary>
+    /// <exception cref="CommandException">The allowed hosts or origins contain an invalid entry.</exception>
+    public void AddTo(WebApplication app)
+    {
+        var hosts = ParseListEnvironmentVariable(
+            AllowedHostsVariable,
+            BrowserPolicy.IsValidHostEntry,
+            "host names without a port, such as ordo.example.com or *.example.com"
+        );
+        var origins = ParseListEnvironmentVariable(
+            AllowedOriginsVariable,
+            BrowserPolicy.IsValidOriginEntry,
+            "origins without a path or a default port, such as https://app.example.com"
+        );
+        var policy = new BrowserPolicy(
+            PublicHostName is not null && BrowserPolicy.IsValidHostEntry(PublicHostName)
+                ? [PublicHostName, .. hosts]
+                : hosts,
+            origins,
+            $"the server's environment variable {AllowedHostsVariable}",
+            $"the server's environment variable {AllowedOriginsVariable}"
+        );
+        app.Use(next =>
+            context =>
+                CheckBrowserPolicy(policy, context.Request) is { } rejection
+                    ? Results.Text(rejection.Message, statusCode: StatusCodes.Status403Forbidden).ExecuteAsync(context)
+                    : next(context)
+        );
+        policy.UseCors(app);
+    }
+
+    private string[] ParseListEnvironmentVariable(string variable, Func<string, bool> isValid, string expected)
+    {
+        var entries = BrowserPolicy.SplitListSetting(GetEnvironmentVariable(variable));
+        if (Array.Find(entries, entry => !isValid(entry)) is { } invalid)
+        {
+            throw new CommandException(
+                $"Invalid entry '{invalid}' in {variable}. Use {expected}.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        return entries;
+    }
+
+    private BrowserRequestRejection? CheckBrowserPolicy(BrowserPolicy policy, HttpRequest request)
+    {
+        if (policy.CheckHost(request) is { } unknownHost)
+        {
+            return unknownHost;
+        }
+
+        if (policy.CheckOrigin(request, IsStateChangingGet) is not { } crossOrigin)
+        {
+            return null;
+        }
+
+        // The start page contains no data, and other sites may link to it.
+        var isStartPage = HttpMethods.IsGet(request.Method) && request.Path == "/" && !IsUpgradeRequest(request);
+        var isFromPeer =
+            Uri.TryCreate(request.Headers.Origin, UriKind.Absolute, out var origin) && IsPeerOrigin(origin);
+        return isStartPage || isFromPeer ? null : crossOrigin;
+    }
+
+    /// <summary>A WebSocket connection starts as a GET request, and browsers allow it across origins.</summary>
+    private static bool IsUpgradeRequest(HttpRequest request) => request.Headers.Upgrade.Count > 0;
+}

@@ -1,0 +1,53 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Files;
+
+/// <summary>
+/// What the election and both Zab roles share: the configuration, the time and the effects of a step.
+/// </summary>
+/// <param name="self">The number of this server.</param>
+/// <param name="servers">The numbers of all configured servers.</param>
+/// <param name="leaderToken">A random number that is drawn at every start.</param>
+internal sealed class FilesNodeContext(int self, IReadOnlyList<int> servers, long leaderToken)
+{
+    public int OwnServerNumber => self;
+
+    /// <summary>The number that a follower must present to this server when it leads.</summary>
+    /// <remarks>
+    /// Anyone can connect to the leader port and claim to be a server. A false follower could complete a quorum, and
+    /// give the leader an epoch that no real quorum has accepted. The token is sent only to the configured server
+    /// ports, so a follower that knows it listens on one of them.
+    /// </remarks>
+    public long LeaderToken => leaderToken;
+
+    /// <summary>Decides which epochs of other servers are plausible. Using them up takes more than 30 years.</summary>
+    public RateLimitedCeiling EpochJumpLimiter { get; } = new(step: 1L << 32, interval: TimeSpan.FromSeconds(1));
+
+    public IReadOnlyList<int> PeerNumbers { get; } = [.. servers.Where(server => server != self)];
+
+    /// <summary>The size of a majority of the configured servers.</summary>
+    public int QuorumSize { get; } = (servers.Count / 2) + 1;
+
+    public Instant Now { get; private set; }
+
+    public Effects<Message> Effects { get; private set; } = new();
+
+    /// <summary>Messages between the leader role and the follower role of this server. Every step empties it.</summary>
+    public Queue<Message> LoopbackQueue { get; } = [];
+
+    public void BeginStep(Instant now, Effects<Message> effects) => (Now, Effects) = (now, effects);
+
+    public void Send(int server, Message message)
+    {
+        if (server == self)
+        {
+            LoopbackQueue.Enqueue(message);
+        }
+        else
+        {
+            Effects.Send(Address.ForNode(server), message);
+        }
+    }
+
+    public void Print(string line) => Effects.Print(line);
+}

@@ -1,0 +1,18 @@
+namespace Ordo.Classics.Core.Primary;
+
+internal static class IdServerNodeFactory
+{
+    /// <summary>Creates the state machine of one server.</summary>
+    public static INode<Message> Create(
+        OrderingProtocol protocol,
+        IdServerNodeSettings settings,
+        PersistedServerState? storedState
+    )
+    {
+        INode<Message> node =
+            protocol == OrderingProtocol.Primary
+                ? new PrimaryBackupNode(settings, storedState)
+                : new MulticastNode(settings, storedState);
+        return new CounterJumpFilter(node, settings.ServerNumber, storedState);
+    }
+}

@@ -1,0 +1,197 @@
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Core.Sequencer;
+
+/// <summary>The sequencer's view of one server. It sends the IDs in order and resends what the server missed.</summary>
+/// <remarks>
+/// <para>
+/// The protocol cannot ask a server for its position, and it cannot make a server skip ahead. After a failure, the
+/// sequencer therefore probes with the last ID that the server acknowledged. A server that has kept its position
+/// acknowledges this duplicate at once, and sending resumes from there. A server that has returned empty waits for ID 1
+/// and cannot acknowledge the probe, so it gets all IDs again. A wrong conclusion costs only time, because duplicates
+/// are not delivered.
+/// </para>
+/// <para>
+/// The original servers have three faults that shape the details. If an ID arrives early, they queue it but close its
+/// connection. They later append its acknowledgment to that of the ID that filled the gap. And a duplicate stays at the
+/// head of their queue, which blocks them until they are restarted. An ID is therefore repeated only after a failure.
+/// </para>
+/// </remarks>
+/// <param name="port">The server's port, which is also its node number.</param>
+/// <param name="lastAcknowledgedId">The last ID that the server is known to have delivered.</param>
+/// <param name="window">How many IDs may await acknowledgment, from 1 to <see cref="MaxInFlightIds"/>.</param>
+internal sealed class ServerDeliveryProgress(int port, long lastAcknowledgedId, int window)
+{
+    /// <summary>
+    /// The largest window. A window lets a server cover several IDs with one flush. This one fits in the listen
+    /// backlog of the original servers, because an overflow would delay a connection by a second.
+    /// </summary>
+    public const int MaxInFlightIds = 10;
+
+    /// <summary>The pause after a failed connection.</summary>
+    public static readonly TimeSpan ReconnectDelay = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>How long the sequencer waits for the acknowledgment of a probe before it sends ID 1.</summary>
+    public static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
+
+    /// <summary>
+    /// How long an ID may remain unacknowledged before it counts as lost. This is generous, because a server that is
+    /// merely slow still has the ID, and should not get a duplicate.
+    /// </summary>
+    public static readonly TimeSpan ResendTimeout = TimeSpan.FromSeconds(10);
+
+    private State _state = State.Streaming;
+    private long _lastSentId = lastAcknowledgedId;
+
+    /// <summary>The last probe that the server could not acknowledge. It may still be in the server's queue.</summary>
+    private long _unacknowledgedProbeId;
+
+    private enum State
+    {
+        /// <summary>IDs are sent in order, as far as the window allows.</summary>
+        Streaming,
+
+        /// <summary>A connection has failed. Nothing is sent for <see cref="ReconnectDelay"/>.</summary>
+        Paused,
+
+        /// <summary>The last acknowledged ID has been sent again, to learn whether the server still has it.</summary>
+        Probing,
+
+        /// <summary>The probe was not acknowledged, and ID 1 has been sent.</summary>
+        ResendingFromFirstId,
+    }
+
+    public int Port => port;
+
+    /// <summary>The last ID that the server is known to have delivered.</summary>
+    public long LastAcknowledgedId { get; private set; } = lastAcknowledgedId;
+
+    /// <summary>Whether clients wait for this server.</summary>
+    public bool IsLive { get; set; }
+
+    /// <summary>Whether a failure has made the server's position uncertain.</summary>
+    public bool IsRecovering => _state != State.Streaming;
+
+    /// <summary>When the current wait began, or <see cref="Instant.DistantFuture"/> if nothing is outstanding.</summary>
+    public Instant WaitStartedAt { get; private set; } = Instant.DistantFuture;
+
+    public Instant NextTickAt =>
+        _state switch
+        {
+            State.Paused => WaitStartedAt + ReconnectDelay,
+            State.Probing => WaitStartedAt + ProbeTimeout,
+            _ => WaitStartedAt + ResendTimeout,
+        };
+
+    /// <summary>Sends the next IDs, as far as the window allows.</summary>
+    public void SendPendingIds(long lastIssuedId, Instant now, Effects<SequencerMessage> effects)
+    {
+        if (IsRecovering)
+        {
+            return;
+        }
+
+        var last = Math.Min(lastIssuedId, LastAcknowledgedId + window);
+
+        // A replay stops before the probe until the gap is filled. The server then acknowledges the probe and whatever
+        // it has queued behind it, so these IDs need not be sent twice.
+        if (LastAcknowledgedId < _unacknowledgedProbeId - 1)
+        {
+            last = Math.Min(last, _unacknowledgedProbeId - 1);
+        }
+
+        while (_lastSentId < last)
+        {
+            _lastSentId++;
+            WaitStartedAt = Instant.Min(WaitStartedAt, now);
+            Send(_lastSentId, effects);
+        }
+    }
+
+    /// <summary>Handles an acknowledgment. It covers all lower IDs, because servers deliver in order.</summary>
+    public void OnAcknowledgment(long id, Instant now)
+    {
+        if (_state == State.Streaming && id > LastAcknowledgedId)
+        {
+            LastAcknowledgedId = id;
+            _lastSentId = Math.Max(_lastSentId, id);
+            WaitStartedAt = _lastSentId > id ? now : Instant.DistantFuture;
+        }
+        else if (IsRecovering && id >= LastAcknowledgedId)
+        {
+            ResumeSendingAfter(id);
+        }
+        else if (_state == State.ResendingFromFirstId)
+        {
+            // The server responds, but not to the probe. It has lost IDs that it once acknowledged.
+            _unacknowledgedProbeId = LastAcknowledgedId;
+            ResumeSendingAfter(id);
+        }
+    }
+
+    /// <summary>Handles a connection that the server closed without an acknowledgment.</summary>
+    /// <remarks>Only the lowest outstanding ID matters, because its acknowledgment may cover the others.</remarks>
+    public void OnClosedWithoutAck(long id, Instant now, Effects<SequencerMessage> effects)
+    {
+        switch (_state)
+        {
+            case State.Probing when id == LastAcknowledgedId:
+                RewindToFirstId(now, effects);
+                break;
+            case State.Streaming when id == LastAcknowledgedId + 1 && id <= _lastSentId:
+            case State.ResendingFromFirstId when id == 1:
+                TransitionTo(State.Paused, now);
+                break;
+        }
+    }
+
+    /// <summary>Handles a connection that could not be opened.</summary>
+    public void OnDisconnected(Instant now)
+    {
+        // With nothing outstanding, the report is about an ID that has been acknowledged since.
+        if (WaitStartedAt != Instant.DistantFuture)
+        {
+            TransitionTo(State.Paused, now);
+        }
+    }
+
+    public void Tick(Instant now, Effects<SequencerMessage> effects)
+    {
+        if (now < NextTickAt)
+        {
+            return;
+        }
+
+        if (_state == State.Probing || LastAcknowledgedId <= 1)
+        {
+            RewindToFirstId(now, effects);
+        }
+        else
+        {
+            TransitionTo(State.Probing, now);
+            Send(LastAcknowledgedId, effects);
+        }
+    }
+
+    private void RewindToFirstId(Instant now, Effects<SequencerMessage> effects)
+    {
+        TransitionTo(State.ResendingFromFirstId, now);
+        Send(1, effects);
+    }
+
+    private void ResumeSendingAfter(long id)
+    {
+        LastAcknowledgedId = id;
+        _lastSentId = id;
+        TransitionTo(State.Streaming, Instant.DistantFuture);
+    }
+
+    private void TransitionTo(State state, Instant waitingSince)
+    {
+        _state = state;
+        WaitStartedAt = waitingSince;
+    }
+
+    private void Send(long id, Effects<SequencerMessage> effects) =>
+        effects.Send(Address.ForNode(port), SequencerMessage.Broadcast(id));
+}

@@ -1,0 +1,28 @@
+using System.Text;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>The encoding on all three ports: a list of strings, each in base64, joined by <c>-</c>.</summary>
+internal static class Base64StringListCodec
+{
+    public static string Encode(params IEnumerable<string> elements) =>
+        string.Join('-', elements.Select(element => Convert.ToBase64String(Encoding.UTF8.GetBytes(element))));
+
+    /// <summary>Returns the elements, or null if one of them is not complete base64. Line ends are ignored.</summary>
+    public static string[]? Decode(string message)
+    {
+        var elements = message.Split('-');
+        var bytes = new byte[message.Length];
+        for (var index = 0; index < elements.Length; index++)
+        {
+            if (!Convert.TryFromBase64String(elements[index], bytes, out var count))
+            {
+                return null;
+            }
+
+            elements[index] = Encoding.UTF8.GetString(bytes, 0, count);
+        }
+
+        return elements;
+    }
+}

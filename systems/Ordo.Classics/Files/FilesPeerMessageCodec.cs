@@ -1,0 +1,179 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Numerics;
+using Ordo.Classics.Core.Files;
+
+namespace Ordo.Classics.Files;
+
+/// <summary>Translates the messages between servers to and from lines of <see cref="Base64StringListCodec"/>.</summary>
+internal static class FilesPeerMessageCodec
+{
+    /// <summary>This fits the longest command in base64, even if every character takes three bytes.</summary>
+    public const int MaxLineBytes = 256 * 1024;
+
+    /// <summary>Epochs and counters stay far enough below the limit of their type that they cannot overflow.</summary>
+    private const long MaxEpochOrCounter = long.MaxValue / 2;
+
+    /// <summary>Returns the line for a message, including its line feed.</summary>
+    public static string Format(Message message)
+    {
+        object[] elements = message switch
+        {
+            ElectionRequest election => ["election", .. ToFields(election.SenderRank)],
+            HigherRankResponse response => ["higher_id", .. ToFields(response.SenderRank)],
+            LowerRankResponse response => ["lower_id", .. ToFields(response.SenderRank)],
+            CoordinatorMessage winner =>
+            [
+                "coordinator",
+                .. ToFields(winner.SenderRank),
+                winner.IsLeaderEstablished ? 1 : 0,
+                winner.LeaderToken,
+            ],
+            FollowerInfo info =>
+            [
+                "follower_info",
+                .. ToFields(info.SenderRank),
+                info.SessionId,
+                info.AcceptedEpoch,
+                info.CommittedCount,
+                info.CommittedChecksum,
+                info.LeaderToken,
+            ],
+            LeaderInfo info => ["leader_info", info.SessionId],
+            HistoryConflict => ["history_conflict"],
+            NewEpoch proposal => ["new_epoch", proposal.Epoch],
+            EpochAck => ["epoch_acknowledge"],
+            HistoryReplay replay => ["history_replay", replay.KeptPrefixLength],
+            NewLeader proposal => ["new_leader", proposal.Epoch, proposal.CommittedCount],
+            NewLeaderAck => ["new_leader_acknowledge"],
+            NewLeaderCommit commit => ["new_leader_commit", commit.Epoch],
+            TransactionRequest request =>
+            [
+                "transaction_request",
+                request.Command,
+                "",
+                "",
+                request.OriginServerNumber,
+                request.RequestId,
+            ],
+            TransactionProposal proposal => ["transaction_proposal", .. ToFields(proposal.Transaction)],
+            TransactionAck acknowledge => ["transaction_acknowledge", .. ToFields(acknowledge.Transaction)],
+            TransactionCommit commit => ["transaction_commit", .. ToFields(commit.Transaction)],
+            Heartbeat heartbeat => ["heartbeat", heartbeat.Number],
+            HeartbeatAck acknowledge => ["heartbeat_acknowledge", acknowledge.Number],
+            _ => throw new UnreachableException($"{message.GetType().Name} is not sent between servers."),
+        };
+        if (message is ElectionMessage { ClusterId: not 0 and var clusterId })
+        {
+            elements = [.. elements, clusterId];
+        }
+
+        return Base64StringListCodec.Encode(elements.Select(element => $"{element}")) + '\n';
+    }
+
+    /// <exception cref="FormatException">The line is not a valid message.</exception>
+    public static Message Parse(string line) =>
+        Base64StringListCodec.Decode(line) switch
+        {
+            ["election" or "higher_id" or "lower_id", _, _, _, ..] fields => ParseElectionMessage(fields),
+            ["coordinator", _, _, _, _, _, ..] fields => ParseElectionMessage(fields),
+            ["follower_info", .. var rank, var session, var accepted, var committed, var checksum, var token] =>
+                new FollowerInfo(
+                    ParseRank(rank),
+                    Parse<long>(session),
+                    ParseEpochOrCounter(accepted),
+                    Parse<int>(committed),
+                    Parse<ulong>(checksum),
+                    Parse<long>(token)
+                ),
+            ["leader_info", var session] => new LeaderInfo(Parse<long>(session)),
+            ["history_conflict"] => new HistoryConflict(),
+            ["new_epoch", var epoch] => new NewEpoch(ParseEpochOrCounter(epoch)),
+            ["epoch_acknowledge"] => new EpochAck(),
+            ["history_replay", var prefixLength] => new HistoryReplay(Parse<int>(prefixLength)),
+            ["new_leader", var epoch, var committed] => new NewLeader(
+                ParseEpochOrCounter(epoch),
+                Parse<int>(committed)
+            ),
+            ["new_leader_acknowledge"] => new NewLeaderAck(),
+            ["new_leader_commit", var epoch] => new NewLeaderCommit(ParseEpochOrCounter(epoch)),
+            ["transaction_request", var command, "", "", var origin, var request] => new TransactionRequest(
+                ParseWriteCommand(command),
+                Parse<int>(origin),
+                Parse<long>(request)
+            ),
+            ["transaction_proposal", .. var fields] => new TransactionProposal(ParseTransaction(fields)),
+            ["transaction_acknowledge", .. var fields] => new TransactionAck(ParseTransaction(fields)),
+            ["transaction_commit", .. var fields] => new TransactionCommit(ParseTransaction(fields)),
+            ["heartbeat", var number] => new Heartbeat(Parse<long>(number)),
+            ["heartbeat_acknowledge", var number] => new HeartbeatAck(Parse<long>(number)),
+            _ => throw new FormatException("The line is not a known message."),
+        };
+
+    private static object[] ToFields(ElectionRank rank) =>
+        [rank.ServerNumber, rank.HistoryPosition.Epoch, rank.HistoryPosition.Counter];
+
+    private static object[] ToFields(Transaction transaction) =>
+        [
+            transaction.Command,
+            transaction.Zxid.Epoch,
+            transaction.Zxid.Counter,
+            transaction.OriginServerNumber,
+            transaction.RequestId,
+        ];
+
+    /// <summary>The cluster ID is an optional last element. Without it, an election has the original bytes.</summary>
+    private static ElectionMessage ParseElectionMessage(string[] fields)
+    {
+        var rank = ParseRank(fields[1..4]);
+        ElectionMessage message = fields[0] switch
+        {
+            "election" => new ElectionRequest(rank),
+            "higher_id" => new HigherRankResponse(rank),
+            "lower_id" => new LowerRankResponse(rank),
+            _ => new CoordinatorMessage(
+                rank,
+                IsLeaderEstablished: fields[4] == "1",
+                LeaderToken: Parse<long>(fields[5])
+            ),
+        };
+        var remaining = message is CoordinatorMessage ? fields[6..] : fields[4..];
+        return remaining switch
+        {
+            [] => message,
+            [var clusterId] => message with { ClusterId = Parse<long>(clusterId) },
+            _ => throw new FormatException("An election message has too many elements."),
+        };
+    }
+
+    private static ElectionRank ParseRank(string[] fields) =>
+        fields is [var server, var epoch, var counter]
+            ? new ElectionRank(Parse<int>(server), new Zxid(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter)))
+            : throw new FormatException("A rank has three elements.");
+
+    private static Transaction ParseTransaction(string[] fields) =>
+        fields is [var command, var epoch, var counter, var origin, var request]
+            ? new Transaction(
+                new Zxid(ParseEpochOrCounter(epoch), ParseEpochOrCounter(counter)),
+                ParseWriteCommand(command),
+                origin == "-1" ? Transaction.ReplayedOriginSentinel : Parse<int>(origin),
+                Parse<long>(request)
+            )
+            : throw new FormatException("A transaction has five elements.");
+
+    private static FileCommand ParseWriteCommand(string text) =>
+        FileCommand.TryParse(text, out var command) && command.IsWrite
+            ? command
+            : throw new FormatException("The command is not a change.");
+
+    private static long ParseEpochOrCounter(string text) =>
+        Parse<long>(text) is <= MaxEpochOrCounter and var number
+            ? number
+            : throw new FormatException("A number is too large.");
+
+    private static T Parse<T>(string text)
+        where T : struct, IBinaryInteger<T> =>
+        T.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            ? number
+            : throw new FormatException("An element is not a valid number.");
+}

@@ -1,0 +1,118 @@
+using System.Globalization;
+using Ordo.Classics.Core.Primary;
+using Ordo.Classics.Hosting;
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Primary;
+
+/// <summary>The data directory of a cluster. It has a subdirectory with a journal for each server.</summary>
+internal sealed class IdClusterDataDirectory(string path)
+{
+    private const string ServerDirectoryPrefix = "server-";
+
+    /// <summary>Opens the journal of a server that is about to run.</summary>
+    /// <exception cref="CommandException">The directory cannot be used, or has another configuration.</exception>
+    public Journal OpenServerJournal(
+        int number,
+        OrderingProtocol protocol,
+        int serverCount,
+        out PersistedServerState? state
+    )
+    {
+        var journal = OpenJournal(number, out state);
+        if (state is { IsNew: false } && (state.Protocol != protocol || state.ServerCount != serverCount))
+        {
+            journal.Dispose();
+            throw new CommandException(
+                $"{GetServerPath(number)} was last used with {state.ServerCount} servers and --protocol "
+                    + $"{state.Protocol.ToString().ToLowerInvariant()}. To change either, stop all servers and start "
+                    + "them together with 'ordo classic primary'."
+            );
+        }
+
+        return journal;
+    }
+
+    /// <summary>Moves all servers above the highest value and view that any of them has stored.</summary>
+    /// <remarks>
+    /// A quorum of five servers need not overlap with a quorum of three, and the two protocols keep an ID on
+    /// different servers. The controller therefore does this before every run. It includes the servers that are no
+    /// longer configured, and it holds all directory locks, so no server of an earlier run is still issuing IDs.
+    /// </remarks>
+    /// <exception cref="CommandException">A directory cannot be used, or too many are empty.</exception>
+    public void SynchronizeServerStates(OrderingProtocol protocol, int serverCount)
+    {
+        Dictionary<int, Journal> journals = [];
+        Dictionary<int, PersistedServerState> states = [];
+        try
+        {
+            foreach (var number in ListServerNumbersOnDisk().Union(Enumerable.Range(1, serverCount)))
+            {
+                journals[number] = OpenJournal(number, out var state);
+                if (state is not null)
+                {
+                    states[number] = state;
+                }
+            }
+
+            if (states.Values.Where(state => !state.IsNew).MaxBy(state => state.View) is not { } latest)
+            {
+                return; // The cluster is new, and its servers initialize themselves.
+            }
+
+            EnsureEnoughStateCopies(
+                latest.ServerCount,
+                copyCount: states.Keys.Count(number => number <= latest.ServerCount)
+            );
+
+            // Every server has the value before any server has the new configuration, so a crash in between is safe.
+            var lastId = states.Values.Max(state => state.LastIssuedId);
+            WriteStateToAllJournals(journals.Values, latest with { View = latest.View + 1, LastIssuedId = lastId });
+            WriteStateToAllJournals(
+                journals.Values,
+                new PersistedServerState(protocol, serverCount, latest.View + 2, lastId)
+            );
+        }
+        finally
+        {
+            foreach (var journal in journals.Values)
+            {
+                journal.Dispose();
+            }
+        }
+    }
+
+    private static void WriteStateToAllJournals(IEnumerable<Journal> journals, PersistedServerState state)
+    {
+        foreach (var journal in journals)
+        {
+            journal.WriteBatch([state.Encode()], replacesRecords: true);
+        }
+    }
+
+    private void EnsureEnoughStateCopies(int serverCount, int copyCount)
+    {
+        var required = IdServerNodeSettings.GetMinSizeToOverlapEveryQuorum(serverCount);
+        if (copyCount < required)
+        {
+            throw new CommandException(
+                $"{path} has the data of only {copyCount} of the {serverCount} servers of the last run, but {required} are "
+                    + "needed to know the last ID. Restore the missing directories, or delete all to start from ID 1."
+            );
+        }
+    }
+
+    private IEnumerable<int> ListServerNumbersOnDisk() =>
+        Enumerable.Range(1, PrimaryBackupConfig.MaxServers).Where(number => Directory.Exists(GetServerPath(number)));
+
+    private Journal OpenJournal(int number, out PersistedServerState? state) =>
+        NodeDirectory.OpenJournalAndRestoreState(
+            GetServerPath(number),
+            $"To start again from ID 1, delete {path} or choose another directory with --data.",
+            (_, records) => PersistedServerState.DecodeLatest(records),
+            out state
+        );
+
+    private string GetServerPath(int number) =>
+        Path.Combine(path, ServerDirectoryPrefix + number.ToString(CultureInfo.InvariantCulture));
+}

@@ -1,0 +1,236 @@
+using System.CommandLine;
+using System.Net;
+using Ordo.Classics.Core.Primary;
+using Ordo.Classics.Hosting;
+using Ordo.CommandLine;
+using Ordo.Systems;
+using Ordo.Systems.Hosting;
+
+namespace Ordo.Classics.Primary;
+
+/// <summary><c>ordo classic primary</c>: the controller, a single server, and the client.</summary>
+internal static class PrimaryBackupCliCommand
+{
+    private const string LogFileName = "log.txt";
+    private const string GetServerDetailsMethodName = "get_all_server_details";
+
+    /// <summary>This is longer than a server lets a request wait, so that the server's explanation arrives.</summary>
+    private static readonly TimeSpan ClientTimeout = TimeSpan.FromMinutes(3);
+
+    public static CliCommand Create()
+    {
+        var options = new SharedCliOptions();
+        var processes = new Option<bool>("--processes")
+        {
+            Description = "Run each server in its own process, so that any of them can be killed.",
+        };
+        var command = new CliCommand(
+            "primary",
+            "Issues IDs over XML-RPC by primary-based total order broadcast. A client can call get_id on any server.",
+            "ordo classic primary",
+            "ordo classic primary --config config.json --processes",
+            "ordo classic primary --protocol multicast",
+            "ordo classic primary client 127.0.0.1 6485"
+        )
+        {
+            processes,
+            CreateServerCommand(),
+            CreateClientCommand(),
+        };
+        options.AddTo(command);
+        command.SetRunUntilShutdownAction(
+            (parseResult, stop) =>
+                RunControllerAsync(
+                    options.Read(parseResult),
+                    parseResult.GetValue(processes) ? options.ToChildProcessArguments(parseResult) : null,
+                    parseResult.InvocationConfiguration.Output,
+                    stop
+                )
+        );
+        return command;
+    }
+
+    /// <param name="options">The options of the cluster.</param>
+    /// <param name="processArguments">The options of each server's process, or null to run all in this process.</param>
+    /// <param name="console">Receives the log lines.</param>
+    /// <param name="stop">Stops the cluster.</param>
+    private static async Task RunControllerAsync(
+        IdServerOptions options,
+        IReadOnlyList<string>? processArguments,
+        TextWriter console,
+        CancellationToken stop
+    )
+    {
+        var config = options.Config;
+        if (processArguments is null)
+        {
+            // Each server connects to every other one. It also has two ports, a journal and a few clients.
+            FileDescriptorLimit.EnsureSufficient(
+                connectionCount: config.ServerCount * (config.ServerCount + 5),
+                config.ServerCount
+            );
+        }
+
+        await using var log = new ServerLogger(console, LogFileName);
+        await using var controller = await ListenAsControllerAsync(config, stop);
+        log.Info($"Controller Node started on {config.Host}:{config.ControllerPort}");
+        options.DataDirectory.SynchronizeServerStates(options.Protocol, config.ServerCount);
+        log.Info($"Starting {config.ServerCount} servers");
+        if (processArguments is null)
+        {
+            await Parallel.ForEachAsync(
+                config.ServerNumbers,
+                new ParallelOptions { CancellationToken = stop, MaxDegreeOfParallelism = config.ServerCount },
+                async (number, cancellation) => await IdServer.RunAsync(number, options, log, cancellation)
+            );
+            return;
+        }
+
+        var commands = config.ServerNumbers.Select(number =>
+            (string[])[SystemCommand.Name, "primary", "server", $"{number}", .. processArguments]
+        );
+        await using var servers = new ServerProcessGroup(commands, (_, line) => log.WritePreformattedLine(line));
+        await servers.WaitUntilCanceledOrAllExitedAsync(stop);
+    }
+
+    private static Task<KestrelHost> ListenAsControllerAsync(PrimaryBackupConfig config, CancellationToken stop)
+    {
+        var details = config.ServerNumbers.ToDictionary(
+            server => $"{server}",
+            object? (server) => new object[] { config.Host, config.GetPeerPort(server) }
+        );
+        return XmlRpcServer.ListenAsync(
+            new IPEndPoint(config.ListenAddress, config.ControllerPort),
+            (call, _) =>
+                call.Method == GetServerDetailsMethodName
+                    ? Task.FromResult<object?>(details)
+                    : throw XmlRpcFaultException.ForUnsupportedMethod(call.Method),
+            stop
+        );
+    }
+
+    private static CliCommand CreateServerCommand()
+    {
+        var number = CliOptions.IntegerArgument("N", "The number of the server.", 1, PrimaryBackupConfig.MaxServers);
+        var options = new SharedCliOptions();
+        var command = new CliCommand("server", "Runs one of the servers.", "ordo classic primary server 2") { number };
+        options.AddTo(command);
+        command.SetRunUntilShutdownAction(
+            async (parseResult, stop) =>
+            {
+                var serverOptions = options.Read(parseResult);
+                var server = parseResult.GetRequiredValue(number);
+                if (server > serverOptions.Config.ServerCount)
+                {
+                    throw new CommandException(
+                        $"There is no server {server}. Use 1 to {serverOptions.Config.ServerCount}.",
+                        CommandException.UsageExitCode
+                    );
+                }
+
+                await using var log = new ServerLogger(parseResult.InvocationConfiguration.Output);
+                await IdServer.RunAsync(server, serverOptions, log, stop);
+            }
+        );
+        return command;
+    }
+
+    private static CliCommand CreateClientCommand() =>
+        ServerCommandHelpers.CreateClientCommand(
+            "Requests one ID from a server.",
+            "ordo classic primary client 127.0.0.1 6485",
+            async (server, output, cancellation) =>
+                await output.WriteLineAsync($"Current ID is : {await GetIdAsync(server, cancellation)} ")
+        );
+
+    private static async Task<object?> GetIdAsync(HostAndPort server, CancellationToken cancellation)
+    {
+        try
+        {
+            using var client = new XmlRpcClient(server.ToUri());
+            return await client.CallAsync(new XmlRpcCall(IdServer.GetIdMethodName, []), ClientTimeout, cancellation);
+        }
+        catch (XmlRpcFaultException fault)
+            when (fault.Message == XmlRpcFaultException.ForUnsupportedMethod(IdServer.GetIdMethodName).Message)
+        {
+            throw new CommandException(
+                $"{server} is not a client port. If it is a server's internal port, use port "
+                    + $"{server.Port + PrimaryBackupConfig.ClientPortOffset}. Each server prints its client port at startup."
+            );
+        }
+        catch (XmlRpcFaultException fault)
+        {
+            throw new CommandException($"{server} issued no ID: {fault.Message}");
+        }
+        catch (IOException)
+        {
+            throw new CommandException(
+                $"No server responds at {server}. Try another one, or start them with 'ordo {SystemCommand.Name} primary'."
+            );
+        }
+    }
+
+    /// <summary>The command-line options that the controller and a single server have in common.</summary>
+    private sealed class SharedCliOptions
+    {
+        private readonly Option<string?> _configOption = new("--config")
+        {
+            Description = "The configuration file. Default ./config.json if it exists, otherwise three local servers.",
+            HelpName = "FILE",
+        };
+
+        private readonly Option<string> _dataDirectoryOption = new("--data")
+        {
+            Description = "The directory in which the servers store their state.",
+            HelpName = "DIR",
+            DefaultValueFactory = _ => Path.Combine("ordo-data", "primary"),
+        };
+
+        private readonly Option<string> _protocolOption = new Option<string>("--protocol")
+        {
+            Description =
+                "How requests are ordered. 'primary' needs a quorum of the servers. 'multicast' is Lamport's totally "
+                + "ordered multicast, which has no primary, needs FIFO channels, and blocks while any server is down.",
+            DefaultValueFactory = _ => "primary",
+        }.AcceptOnlyFromAmong("primary", "multicast");
+
+        private readonly Option<TimeSpan?> _failureTimeoutOption = CliOptions.SecondsOption(
+            "--failure-timeout",
+            "How long a server may be silent before the others consider it down. Default 1.",
+            min: 0.5,
+            max: 60
+        );
+
+        private Option[] AllOptions => [_configOption, _dataDirectoryOption, _protocolOption, _failureTimeoutOption];
+
+        public void AddTo(Command command) => Array.ForEach(AllOptions, command.Add);
+
+        public IdServerOptions Read(ParseResult parseResult)
+        {
+            // The controller has already printed the warnings for the processes that it starts.
+            var isChildProcess = parseResult.Tokens.Any(token => token.Value == ParentWatcher.ExitOnStdinCloseArgument);
+            Action<string> warn = isChildProcess ? _ => { } : StandardError.WriteLine;
+            return new IdServerOptions(
+                PrimaryBackupConfig.Read(parseResult.GetValue(_configOption), warn),
+                new IdClusterDataDirectory(parseResult.GetRequiredValue(_dataDirectoryOption)),
+                Enum.Parse<OrderingProtocol>(parseResult.GetRequiredValue(_protocolOption), ignoreCase: true),
+                parseResult.GetValue(_failureTimeoutOption) ?? IdServerNodeSettings.DefaultFailureTimeout
+            );
+        }
+
+        /// <summary>Returns the options that were given, so that they can be passed on to a server's process.</summary>
+        public List<string> ToChildProcessArguments(ParseResult parseResult)
+        {
+            List<string> arguments = [];
+            foreach (var option in AllOptions)
+            {
+                if (parseResult.GetResult(option) is { Tokens: [var value] })
+                {
+                    arguments.AddRange(option.Name, value.Value);
+                }
+            }
+
+            return arguments;
+        }
+    }
+}

@@ -1,0 +1,162 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Threading.Channels;
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Sequencer;
+using Ordo.Classics.Hosting;
+
+namespace Ordo.Classics.Sequencer;
+
+/// <summary>Sends IDs to one server, each on its own connection, and reports the outcomes to the sequencer.</summary>
+/// <remarks>
+/// A connection is opened only after the previous ID has been written, so the server accepts the IDs in order. The
+/// sender does not wait for the acknowledgment in between.
+/// </remarks>
+internal sealed class IssuedIdSender(IPEndPoint server, NodeEventLoop<SequencerMessage> loop, Action<string> print)
+{
+    private const int MaxQueuedIds = 4 * ServerDeliveryProgress.MaxInFlightIds;
+
+    /// <summary>
+    /// How long a connection stays open. It outlasts the interval between two probes, so a server that wakes up from a
+    /// long pause finds a probe that it can still acknowledge.
+    /// </summary>
+    private static readonly TimeSpan MaxConnectionLifetime =
+        ServerDeliveryProgress.ResendTimeout + (5 * ServerDeliveryProgress.ProbeTimeout);
+
+    private readonly Channel<long> _queuedIds = Channel.CreateBounded<long>(MaxQueuedIds);
+    private readonly Address _serverAddress = Address.ForNode(server.Port);
+
+    /// <summary>Whether an invalid response has been printed since the server's last acknowledgment.</summary>
+    private bool _hasPrintedInvalidResponse;
+
+    /// <summary>Queues an ID. If the queue is full, the ID is dropped, and the sequencer resends it later.</summary>
+    public void EnqueueId(long id) => _queuedIds.Writer.TryWrite(id);
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        var previousId = 0L;
+        var previousResponse = Task.CompletedTask;
+        while (true)
+        {
+            var id = await _queuedIds.Reader.ReadAsync(stop);
+            if (await TryConnectAndSendIdAsync(id, stop) is not { } connection)
+            {
+                while (_queuedIds.Reader.TryRead(out _))
+                {
+                    // The queued IDs would overtake the one that failed.
+                }
+
+                await loop.PostDisconnectAsync(_serverAddress, stop);
+                continue;
+            }
+
+            // Responses to consecutive IDs are reported in order. Any other ID is a retry, and must not wait.
+            print($"Broadcasting to server {server.Port}");
+            var predecessor = id == previousId + 1 ? previousResponse : Task.CompletedTask;
+            previousResponse = ReadAndPostServerResponseAsync(connection, id, predecessor, stop);
+            previousId = id;
+        }
+    }
+
+    private static CancellationTokenSource CreateTimeoutSource(CancellationToken stop)
+    {
+        var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
+        timeout.CancelAfter(MaxConnectionLifetime);
+        return timeout;
+    }
+
+    /// <summary>Reads until the server closes the connection. The result is empty if the connection breaks.</summary>
+    private static async Task<ReadOnlyMemory<byte>> ReadResponseAsync(Socket connection, CancellationToken cancellation)
+    {
+        var buffer = new byte[SequencerWireFormat.MaxMessageBytes];
+        var length = 0;
+        try
+        {
+            while (
+                length < buffer.Length
+                && await connection.ReceiveAsync(buffer.AsMemory(length), cancellation) is > 0 and var count
+            )
+            {
+                length += count;
+            }
+
+            return buffer.AsMemory(0, length);
+        }
+        catch (SocketException)
+        {
+            return ReadOnlyMemory<byte>.Empty;
+        }
+    }
+
+    /// <returns>The connection that carries the ID, or null if the server cannot be reached.</returns>
+    private async Task<Socket?> TryConnectAndSendIdAsync(long id, CancellationToken stop)
+    {
+        using var timeout = CreateTimeoutSource(stop);
+        Socket? connection = null;
+        try
+        {
+            connection = new Socket(server.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            await connection.ConnectAsync(server, timeout.Token);
+
+            // This is not canceled, because an original server crashes on a connection that carries no ID.
+            await connection.SendAsync(SequencerWireFormat.EncodeId(id), CancellationToken.None);
+            return connection;
+        }
+        catch (Exception error) when (error is SocketException or OperationCanceledException)
+        {
+            connection?.Dispose();
+            return null;
+        }
+    }
+
+    private async Task ReadAndPostServerResponseAsync(
+        Socket connection,
+        long id,
+        Task predecessor,
+        CancellationToken stop
+    )
+    {
+        using var timeout = CreateTimeoutSource(stop);
+        try
+        {
+            await predecessor;
+            var response = await ReadResponseAsync(connection, timeout.Token);
+
+            // The server has closed its side. A reset instead of a second FIN leaves neither side in TIME_WAIT, which
+            // would otherwise tie up one pair of ports per ID and server for a minute.
+            connection.Close(timeout: 0);
+            if (SequencerWireFormat.ParseAcknowledgment(response.Span, id) is { } acknowledged)
+            {
+                Volatile.Write(ref _hasPrintedInvalidResponse, false);
+                print($"{server.Port} Server is sending the id b'{Encoding.ASCII.GetString(response.Span).Trim()}'");
+                await loop.PostMessageAsync(_serverAddress, SequencerMessage.Acknowledgment(acknowledged), stop);
+            }
+            else
+            {
+                PrintInvalidResponse(response.Span, id);
+                await loop.PostMessageAsync(_serverAddress, SequencerMessage.ClosedWithoutAck(id), stop);
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // Silence needs no report, because the sequencer has its own timeouts.
+        }
+        finally
+        {
+            connection.Dispose();
+        }
+    }
+
+    private void PrintInvalidResponse(ReadOnlySpan<byte> response, long id)
+    {
+        // An empty response is normal, because an original server closes the connection of an early ID.
+        if (!response.IsEmpty && !Interlocked.Exchange(ref _hasPrintedInvalidResponse, true))
+        {
+            print(
+                $"Server {server.Port} responded with {SequencerWireFormat.FormatForDisplay(response)} instead of b'{id}'. "
+                    + "A server must respond with the ID that it received."
+            );
+        }
+    }
+}

@@ -1,0 +1,156 @@
+using Ordo.Classics.Core.Sequencer;
+using Ordo.Classics.Hosting;
+using Ordo.CommandLine;
+
+namespace Ordo.Classics.Sequencer;
+
+/// <summary>The data directory. It contains the journals <c>sequencer</c> and <c>server-PORT</c>.</summary>
+internal sealed class SequencerDataDirectory
+{
+    private const string SequencerDirectoryName = "sequencer";
+    private const string ServerDirectoryPrefix = "server-";
+    private const string EmptyDirectoryHint = "Choose an empty directory with --data. IDs start at 1 there.";
+
+    private readonly string _path;
+
+    /// <exception cref="CommandException">The directory contains something else.</exception>
+    public SequencerDataDirectory(string path)
+    {
+        _path = path;
+        foreach (var entry in Directory.Exists(path) ? Directory.GetFileSystemEntries(path) : [])
+        {
+            var name = Path.GetFileName(entry);
+            var isJournal =
+                name == SequencerDirectoryName || name.StartsWith(ServerDirectoryPrefix, StringComparison.Ordinal);
+            var isFromOperatingSystem = name == "lost+found" || name.StartsWith('.');
+            if (!isJournal && !isFromOperatingSystem)
+            {
+                throw new CommandException(
+                    $"The data directory {path} contains '{name}', so it belongs to another program or to an earlier "
+                        + $"version of the sequencer. {EmptyDirectoryHint}"
+                );
+            }
+        }
+    }
+
+    private string SequencerJournalPath => Path.Combine(_path, SequencerDirectoryName);
+
+    /// <summary>Opens the sequencer's journal and restores the sequencer, so that it repeats no known ID.</summary>
+    /// <remarks>
+    /// The counter may be lost, or it may be an older copy. The journals of the sequencer's own servers reveal both.
+    /// External servers cannot be asked: the only message is an ID, which a server may deliver, and its acknowledgment
+    /// is the same for a new ID and for a duplicate. With external servers, only the user can therefore say whether a
+    /// missing counter means a first start.
+    /// </remarks>
+    /// <param name="ports">The ports of the configured servers.</param>
+    /// <param name="window">How many IDs may await the acknowledgment of one server.</param>
+    /// <param name="hasExternalServers">Whether the servers run on their own, with journals that are unknown.</param>
+    /// <param name="continueAfter">The last ID that was issued according to the user, or null.</param>
+    /// <param name="node">The restored sequencer.</param>
+    /// <exception cref="CommandException">A journal cannot be used, or the last ID is unknown.</exception>
+    public Journal OpenJournalAndRestoreSequencer(
+        IEnumerable<int> ports,
+        int window,
+        bool hasExternalServers,
+        long? continueAfter,
+        out SequencerNode node
+    )
+    {
+        return NodeDirectory.OpenJournalAndRestoreState(SequencerJournalPath, EmptyDirectoryHint, Restore, out node);
+
+        SequencerNode Restore(Journal journal, IReadOnlyList<byte[]> records)
+        {
+            var saved = SequencerStateRecord.ReadLatest(records);
+            var isCounterUnknown = records.Count == 0 && continueAfter is null;
+            if (isCounterUnknown && hasExternalServers)
+            {
+                throw new CommandException(
+                    $"{SequencerJournalPath} has no counter, and external servers cannot report their last ID. On the first "
+                        + "start, pass --continue-after 0. If the counter is lost, pass the last ID that was issued."
+                );
+            }
+
+            if (continueAfter is { } lastId)
+            {
+                saved = AdvanceLastIssuedIdTo(lastId, saved, ports);
+            }
+
+            if (!hasExternalServers)
+            {
+                saved = AdvanceLastIssuedIdFromLocalServers(saved, isCounterUnknown);
+            }
+
+            // Even a counter of 0 is stored before any server runs. Anyone can make a server deliver ID 1, and the next
+            // start must not mistake that for a lost counter.
+            var record = saved.ToBytes();
+            journal.WriteBatch([record], replacesRecords: true);
+            return new SequencerNode(ports, [record], window);
+        }
+    }
+
+    /// <summary>Opens a server's journal and restores the server from it.</summary>
+    /// <exception cref="CommandException">The journal is in use or damaged.</exception>
+    public Journal OpenJournalAndRestoreServer(int port, out DeliveryServerNode node) =>
+        OpenJournalAndRestoreServer(Path.Combine(_path, ServerDirectoryPrefix + port), out node);
+
+    private static Journal OpenJournalAndRestoreServer(string directory, out DeliveryServerNode node) =>
+        NodeDirectory.OpenJournalAndRestoreState(
+            directory,
+            EmptyDirectoryHint,
+            (_, records) => new DeliveryServerNode(records),
+            out node
+        );
+
+    private static SequencerStateRecord AdvanceLastIssuedIdTo(
+        long lastId,
+        SequencerStateRecord saved,
+        IEnumerable<int> ports
+    )
+    {
+        // An option that stayed in a start script would hide the next loss of the counter.
+        if (lastId < saved.LastIssuedId)
+        {
+            throw new CommandException(
+                $"--continue-after is {lastId}, but the counter is already at {saved.LastIssuedId}. Remove the option."
+            );
+        }
+
+        if (lastId == saved.LastIssuedId)
+        {
+            return saved;
+        }
+
+        // The servers are assumed to have this ID, which spares them duplicates. One that lacks it gets all IDs again.
+        var acknowledged = saved.AcknowledgedIdByPort.ToDictionary();
+        foreach (var port in ports)
+        {
+            acknowledged[port] = lastId;
+        }
+
+        return new SequencerStateRecord(LastIssuedId: lastId, LastRespondedId: lastId, acknowledged);
+    }
+
+    /// <summary>Raises the counter to the last ID of any server in this directory, whether configured or not.</summary>
+    private SequencerStateRecord AdvanceLastIssuedIdFromLocalServers(SequencerStateRecord saved, bool isCounterUnknown)
+    {
+        foreach (
+            var directory in Directory.GetDirectories(_path, ServerDirectoryPrefix + "*").Order(StringComparer.Ordinal)
+        )
+        {
+            using var journal = OpenJournalAndRestoreServer(directory, out var server);
+            if (isCounterUnknown && server.LastDeliveredId > 0)
+            {
+                var port = Path.GetFileName(directory)[ServerDirectoryPrefix.Length..];
+                throw new CommandException(
+                    $"Server {port} has delivered ID {server.LastDeliveredId}, but the sequencer has no record of it and "
+                        + $"would issue it again. Restore {SequencerJournalPath}, or pass the last ID that was issued with "
+                        + "--continue-after."
+                );
+            }
+
+            saved = saved with { LastIssuedId = Math.Max(saved.LastIssuedId, server.LastDeliveredId) };
+        }
+
+        return saved;
+    }
+}

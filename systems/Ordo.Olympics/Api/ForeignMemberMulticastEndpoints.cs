@@ -1,0 +1,143 @@
+using System.Text.Json.Nodes;
+using Ordo.Client;
+using Ordo.Olympics.Core;
+using Ordo.Olympics.Scores;
+using Ordo.Systems.Core;
+
+namespace Ordo.Olympics.Api;
+
+/// <summary>The endpoints for a front end that uses the source's HTTP protocol for the multicast.</summary>
+/// <remarks>
+/// These endpoints accept calls only in the name of the foreign front end that has joined the group. Ordo's own front
+/// ends use <see cref="WebSocketMulticastLink"/>, so a call in the name of one of them is forged and is rejected.
+/// </remarks>
+internal sealed class ForeignMemberMulticastEndpoints(
+    IReplica<ReplicatedMulticastGroup> group,
+    MulticastLoop multicast,
+    ScoreService scoreService
+)
+{
+    private const int MaxFrontEndId = 999;
+
+    private readonly Lock _lock = new();
+
+    /// <summary>The latest time in a call that was accepted. Times never repeat across views.</summary>
+    private long _latestAcceptedLogicalTime;
+
+    /// <summary>How long a foreign front end may hold up the multicast before it is removed from the group.</summary>
+    public static TimeSpan MulticastStallTimeout { get; } = TimeSpan.FromSeconds(10);
+
+    public void MapEndpoints(Dictionary<(string, int), RpcHandler> methods)
+    {
+        methods[("joinMulticast", 3)] = arguments =>
+            HandleJoinRequestAsync(
+                ParseFrontEndId(arguments[0]),
+                UrlPathArguments.ParseAddress(arguments[1]),
+                secret: arguments[2]
+            );
+        methods[("multicastMsg", 3)] = arguments =>
+            OnMulticastMessageAsync(
+                ParseLogicalTime(arguments[0]),
+                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParseFrontEndId(arguments[1]))
+            );
+        methods[("multicastAck", 4)] = arguments =>
+            OnMulticastAckAsync(
+                ParseLogicalTime(arguments[0]),
+                new LamportTimestamp(ParseLogicalTime(arguments[2]), ParseFrontEndId(arguments[1])),
+                UrlPathArguments.ParseAddress(arguments[3])
+            );
+    }
+
+    private static int ParseFrontEndId(string text) => (int)UrlPathArguments.ParseInteger(text, MaxFrontEndId);
+
+    private static long ParseLogicalTime(string text) => UrlPathArguments.ParseInteger(text, long.MaxValue);
+
+    /// <summary>Half of a view's times are accepted, so that no call can push the clocks into the next view.</summary>
+    private static void EnsureLogicalTimeInRange(ForeignMember member, long time)
+    {
+        var start = GroupMulticast.GetViewStartLogicalTime(member.View);
+        var end = start + (GroupMulticast.LogicalTimesPerView / 2);
+        if (time <= start || time > end)
+        {
+            throw new RequestFailedException($"Logical time {time} is out of range. Use {start + 1} to {end}.");
+        }
+    }
+
+    private async ValueTask<JsonObject> HandleJoinRequestAsync(int pid, string address, string secret)
+    {
+        await scoreService.AuthenticateAsync(secret);
+        var incarnation = Random.Shared.NextInt64(1, long.MaxValue);
+        if (!await group.SubmitAsync(new GroupChange.Join(pid, incarnation, address, IsForeign: true)))
+        {
+            throw new RequestFailedException($"Front end {pid} is already running. Choose another number.");
+        }
+
+        var member = await GetCallingMemberOrThrowAsync(address, foreign => foreign.Incarnation == incarnation);
+        return new JsonObject { ["clock"] = GroupMulticast.GetViewStartLogicalTime(member.View) };
+    }
+
+    private async ValueTask<JsonObject> OnMulticastMessageAsync(long clock, LamportTimestamp message)
+    {
+        var member = await GetCallingMemberOrThrowAsync($"{message.Sender}", foreign => foreign.Pid == message.Sender);
+        EnsureLogicalTimeInRange(member, clock);
+        EnsureLogicalTimeInRange(member, message.Time);
+        lock (_lock)
+        {
+            // Later requests may already have been delivered on the strength of this member's earlier calls.
+            if (message.Time <= _latestAcceptedLogicalTime)
+            {
+                throw new RequestFailedException(
+                    $"Timestamp {message.Time} is not after {_latestAcceptedLogicalTime}. Send calls one at a time, in order."
+                );
+            }
+
+            PostToMulticastLoop(member, new GroupMessage.ClientRequestBatch(message), message.Time);
+        }
+
+        return [];
+    }
+
+    private async ValueTask<JsonObject> OnMulticastAckAsync(long clock, LamportTimestamp message, string address)
+    {
+        var member = await GetCallingMemberOrThrowAsync(address, foreign => foreign.Address == address);
+        EnsureLogicalTimeInRange(member, clock);
+        EnsureLogicalTimeInRange(member, message.Time);
+        lock (_lock)
+        {
+            PostToMulticastLoop(
+                member,
+                new GroupMessage.Ack(clock, new GroupMessage.ClientRequestBatch(message)),
+                message.Time
+            );
+        }
+
+        return [];
+    }
+
+    private void PostToMulticastLoop(ForeignMember member, GroupMessage message, long time)
+    {
+        if (!multicast.TryEnqueueReceivedFrame(member.Incarnation, new MulticastFrame(member.View, message)))
+        {
+            throw new RequestFailedException("Too many multicast messages are waiting. Repeat the call.");
+        }
+
+        _latestAcceptedLogicalTime = Math.Max(_latestAcceptedLogicalTime, time);
+    }
+
+    private async ValueTask<ForeignMember> GetCallingMemberOrThrowAsync(string name, Func<ForeignMember, bool> isCaller)
+    {
+        if (Find() is null)
+        {
+            await group.SyncAsync(); // It may just have joined through another front end.
+        }
+
+        return Find()
+            ?? throw new RequestFailedException(
+                $"Front end {name} is not a foreign member of the multicast group. "
+                    + "Call /joinMulticast/<pid>/<ip:port>/<auth> first."
+            );
+
+        ForeignMember? Find() =>
+            group.Read(state => state.ForeignMember) is { } member && isCaller(member) ? member : null;
+    }
+}

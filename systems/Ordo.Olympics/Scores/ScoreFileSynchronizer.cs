@@ -1,0 +1,145 @@
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Olympics.Scores;
+
+/// <summary>Keeps a copy of the replicated scores in the source's JSON files, and imports changed files.</summary>
+/// <remarks>
+/// A file can differ from the cluster for two reasons. The cluster moves on while the database is down, and the file
+/// changes when someone edits it or runs <c>--store files</c>. Timestamps do not show which side is newer, because the
+/// clocks start at random offsets. Each file therefore has an <see cref="ExportCheckpoint"/>, which is the common ancestor
+/// of a three-way comparison. The side that has changed since then wins. If both have, neither is overwritten.
+/// </remarks>
+internal sealed class ScoreFileSynchronizer
+{
+    private static readonly TimeSpan ExportInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly ScoreDirectory _directory;
+    private readonly IReplica<Scoreboard> _scoreboardReplica;
+    private readonly string _topicId;
+
+    /// <summary>The content of each file that exists, by its row.</summary>
+    private readonly Dictionary<string, string> _fileContentsByRow = [];
+
+    private ScoreFileSynchronizer(ScoreDirectory directory, IReplica<Scoreboard> board, string topicId)
+    {
+        _directory = directory;
+        _scoreboardReplica = board;
+        _topicId = topicId;
+    }
+
+    /// <summary>Imports the files that have changed since their last export. After that, exporting is safe.</summary>
+    /// <exception cref="CommandException">A file is invalid, inaccessible, or conflicts with the cluster.</exception>
+    public static async Task<ScoreFileSynchronizer> CreateAndImportChangesAsync(
+        ScoreDirectory directory,
+        IReplica<Scoreboard> board,
+        CancellationToken stop
+    )
+    {
+        var topic = await board.Topic.GetAsync(cancellationToken: stop);
+        var exporter = new ScoreFileSynchronizer(directory, board, $"{topic?.Id}");
+        foreach (var file in ScoreFile.All)
+        {
+            try
+            {
+                await exporter.ImportFileAsync(file, stop);
+            }
+            catch (IOException error)
+            {
+                throw new CommandException(
+                    $"Cannot write {directory.GetFilePath(GetCheckpointFileName(file))}: {error.Message}"
+                );
+            }
+        }
+
+        return exporter;
+    }
+
+    /// <summary>Rewrites each file shortly after its row has changed.</summary>
+    /// <remarks>Flushing blocks, so the loop has a thread outside the pool.</remarks>
+    public Task RunExportLoopAsync(CancellationToken stop) =>
+        Task.Factory.StartNew(
+            () =>
+            {
+                while (!stop.WaitHandle.WaitOne(ExportInterval))
+                {
+                    ExportChangedRows();
+                }
+
+                stop.ThrowIfCancellationRequested();
+            },
+            stop,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
+    /// <summary>Rewrites the files whose rows have changed.</summary>
+    public void ExportChangedRows()
+    {
+        foreach (var file in ScoreFile.All)
+        {
+            var previous = _fileContentsByRow.GetValueOrDefault(file.RowName, "");
+            var content = ReadReplicatedRow(file) is { } row ? file.Format(row) : previous;
+            if (content == previous)
+            {
+                continue;
+            }
+
+            // A crash between these writes leaves either content in the file, and both must count as exported.
+            WriteExportCheckpoint(file, new ExportCheckpoint(previous, PendingContent: content));
+            _directory.ReplaceFile(file.FileName, content);
+            _fileContentsByRow[file.RowName] = content;
+            WriteExportCheckpoint(file, new ExportCheckpoint(content));
+        }
+    }
+
+    private static string GetCheckpointFileName(ScoreFile file) => $".{file.FileName}.exported";
+
+    private async Task ImportFileAsync(ScoreFile file, CancellationToken stop)
+    {
+        if (_directory.LoadRow(file) is not { } fileRow)
+        {
+            return;
+        }
+
+        var content = file.Format(fileRow);
+        var clusterRow = ReadReplicatedRow(file);
+        var clusterContent = clusterRow is null ? null : file.Format(clusterRow);
+        var record = ReadExportCheckpoint(file);
+        var hasFileChanged = content != record?.Content && content != record?.PendingContent;
+        var hasClusterChanged = clusterContent != record?.Content;
+        if (hasFileChanged && content != clusterContent)
+        {
+            // Front ends may already accept updates, so the import applies only if the row is still the same.
+            var import = new ScoreChange(file.RowName, fileRow, ScoreChangeKind.Import, Expected: clusterRow);
+            if (hasClusterChanged || !await _scoreboardReplica.SubmitAsync(import, stop))
+            {
+                throw new CommandException(
+                    $"The file {_directory.GetFilePath(file.FileName)} and the replicated store both have changes to "
+                        + $"{file.RowName}. Move the file away to keep the replicated values, or use --store files."
+                );
+            }
+        }
+
+        WriteExportCheckpoint(file, new ExportCheckpoint(content));
+        _fileContentsByRow[file.RowName] = content;
+    }
+
+    private IReadOnlyDictionary<string, ScoreCell>? ReadReplicatedRow(ScoreFile file) =>
+        _scoreboardReplica.Read(state => state.Rows.GetValueOrDefault(file.RowName));
+
+    /// <summary>The record of another cluster is ignored, because this one may never have had those values.</summary>
+    private ExportCheckpoint? ReadExportCheckpoint(ScoreFile file) =>
+        _directory.ReadFile(GetCheckpointFileName(file))?.Split('\n') is [var topicId, var content, var pending]
+        && topicId == _topicId
+            ? new ExportCheckpoint(content, pending)
+            : null;
+
+    private void WriteExportCheckpoint(ScoreFile file, ExportCheckpoint record) =>
+        _directory.ReplaceFile(GetCheckpointFileName(file), $"{_topicId}\n{record.Content}\n{record.PendingContent}");
+
+    /// <summary>What a file held when it last agreed with the cluster. It is stored beside the file.</summary>
+    /// <param name="Content">The content that was last exported or imported. It is empty if there was none.</param>
+    /// <param name="PendingContent">The content that is about to replace it. It is empty between exports.</param>
+    private sealed record ExportCheckpoint(string Content, string PendingContent = "");
+}

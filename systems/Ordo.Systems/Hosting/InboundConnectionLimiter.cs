@@ -1,0 +1,148 @@
+using Ordo.Shared;
+
+namespace Ordo.Systems.Hosting;
+
+/// <summary>Limits the incoming connections of several servers, and closes old ones to admit new ones.</summary>
+/// <remarks>
+/// <para>
+/// If a full table rejected new connections, anyone could lock out clients and peers by opening connections and staying
+/// silent. Instead, each server has two queues. One holds its connections that have not sent a request yet, in order of
+/// arrival. The other holds the rest, in order of their last request.
+/// </para>
+/// <para>
+/// A full table closes the first connection of the longest queue. A flood soon makes its own queue the longest, and
+/// then displaces only the connections in that queue. Silent connections thus spare those that are in use, and a flood
+/// on one server spares the others. A flood of requests does displace a long-lived stream on the same server.
+/// </para>
+/// </remarks>
+/// <param name="capacity">How many connections all servers together may have open.</param>
+public sealed class InboundConnectionLimiter(int capacity)
+{
+    private const int MinCapacity = 16;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<LinkedList<Entry>> _nonEmptyEvictionQueues = [];
+    private int _connectionCount;
+
+    /// <summary>
+    /// The table of this process. It may use half of the free file descriptors, which leaves the other half for
+    /// outgoing connections.
+    /// </summary>
+    public static InboundConnectionLimiter Shared { get; } =
+        new(Math.Max(MinCapacity, (FileDescriptorLimit.Read() - FileDescriptorLimit.ReservedDescriptors) / 2));
+
+    public int Capacity => capacity;
+
+    /// <summary>Returns the limit of open files at which <see cref="Shared"/> has a given capacity.</summary>
+    public static int GetRequiredFileDescriptors(int capacity) =>
+        FileDescriptorLimit.ReservedDescriptors + (2 * capacity);
+
+    private void AddToEvictionQueue(LinkedListNode<Entry> node, LinkedList<Entry> queue)
+    {
+        queue.AddLast(node);
+        _nonEmptyEvictionQueues.Add(queue);
+        _connectionCount++;
+    }
+
+    /// <summary>Returns false if the connection has already been removed.</summary>
+    private bool Remove(LinkedListNode<Entry> node)
+    {
+        if (node.List is not { } queue)
+        {
+            return false;
+        }
+
+        queue.Remove(node);
+        _connectionCount--;
+        if (queue.Count == 0)
+        {
+            _nonEmptyEvictionQueues.Remove(queue);
+        }
+
+        return true;
+    }
+
+    /// <summary>The connections of one server.</summary>
+    /// <param name="table">The table that this server shares with others.</param>
+    /// <param name="maxConnections">How many connections this server may have open.</param>
+    public sealed class ServerConnections(InboundConnectionLimiter table, int maxConnections)
+    {
+        private readonly LinkedList<Entry> _connectionsAwaitingFirstRequest = new();
+        private readonly LinkedList<Entry> _activeConnections = new();
+
+        /// <summary>Adds a connection that has just been accepted. If a limit is reached, it closes another.</summary>
+        /// <param name="close">Closes the new connection. It may be called on any thread.</param>
+        /// <returns>The entry, which the caller disposes when the connection has ended.</returns>
+        public Entry AddAndEvictIfFull(Action close)
+        {
+            var entry = new Entry(table, _activeConnections, close);
+            Entry? evicted;
+            lock (table._lock)
+            {
+                evicted = FindEvictionQueue()?.First!.Value;
+                if (evicted is not null)
+                {
+                    table.Remove(evicted.ListNode);
+                }
+
+                table.AddToEvictionQueue(entry.ListNode, _connectionsAwaitingFirstRequest);
+            }
+
+            evicted?.CloseConnection();
+            return entry;
+        }
+
+        private LinkedList<Entry>? FindEvictionQueue()
+        {
+            if (_connectionsAwaitingFirstRequest.Count + _activeConnections.Count >= maxConnections)
+            {
+                return _connectionsAwaitingFirstRequest.Count >= _activeConnections.Count
+                    ? _connectionsAwaitingFirstRequest
+                    : _activeConnections;
+            }
+
+            return table._connectionCount >= table.Capacity
+                ? table._nonEmptyEvictionQueues.MaxBy(queue => queue.Count)
+                : null;
+        }
+    }
+
+    /// <summary>One open connection. <see cref="KestrelHost"/> provides it as a feature of the connection.</summary>
+    public sealed class Entry : IDisposable
+    {
+        private readonly InboundConnectionLimiter _table;
+        private readonly LinkedList<Entry> _activeConnections;
+
+        internal Entry(InboundConnectionLimiter table, LinkedList<Entry> activeQueue, Action close)
+        {
+            _table = table;
+            _activeConnections = activeQueue;
+            CloseConnection = close;
+            ListNode = new LinkedListNode<Entry>(this);
+        }
+
+        internal Action CloseConnection { get; }
+
+        internal LinkedListNode<Entry> ListNode { get; }
+
+        /// <summary>Records that the connection has carried a valid request.</summary>
+        public void MarkActive()
+        {
+            lock (_table._lock)
+            {
+                if (_table.Remove(ListNode))
+                {
+                    _table.AddToEvictionQueue(ListNode, _activeConnections);
+                }
+            }
+        }
+
+        public void Dispose()
+        {
+            lock (_table._lock)
+            {
+                _table.Remove(ListNode);
+            }
+        }
+    }
+}

@@ -1,0 +1,241 @@
+using System.Buffers;
+using System.Net;
+using Ordo.Primitives;
+using Ordo.Transfer.Core;
+using Ordo.Transfer.Udp;
+
+namespace Ordo.Transfer.Relay;
+
+/// <summary>
+/// Stands between clients and a server over UDP, and does to their datagrams what a bad network does.
+/// </summary>
+/// <remarks>
+/// Each client has a port of its own towards the server; a server that answers from another port, as those of TFTP do,
+/// is followed there. One thread runs it.
+/// </remarks>
+internal sealed class LossyUdpRelay : IDisposable
+{
+    /// <summary>Clients at once; the one that was silent longest makes room.</summary>
+    private const int MaxClients = 64;
+
+    /// <summary>Datagrams that are held at once; more are lost, as in a router.</summary>
+    private const int MaxDelayedDatagrams = 200_000;
+
+    private static readonly TimeSpan BusyPollDuration = TimeSpan.FromSeconds(2);
+
+    private readonly RelayOptions _options;
+    private readonly UdpSocket _clientFacingSocket;
+    private readonly Dictionary<PeerEndPoint, Client> _clients = [];
+    private readonly PriorityQueue<DelayedDatagram, (long DueAt, long Sequence)> _delayedDatagrams = new();
+    private readonly SimulatedLink _clientToServerLink;
+    private readonly SimulatedLink _serverToClientLink;
+    private readonly IPEndPoint _wildcardBindEndPoint;
+    private Instant _lastActivityAt = Instant.DistantPast;
+    private long _nextDelayQueueSequence;
+    private volatile bool _isStopRequested;
+
+    public LossyUdpRelay(RelayOptions options)
+    {
+        _options = options;
+        _clientFacingSocket = UdpSocket.Open(options.ListenEndPoint);
+        (_clientToServerLink, _serverToClientLink) = (
+            new SimulatedLink(options, new SeededRandom(1)),
+            new SimulatedLink(options, new SeededRandom(2))
+        );
+        _wildcardBindEndPoint = new IPEndPoint(
+            options.ServerEndPoint.Address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork
+                ? IPAddress.Any
+                : IPAddress.IPv6Any,
+            0
+        );
+    }
+
+    public IPEndPoint LocalEndPoint => _clientFacingSocket.LocalEndPoint;
+
+    public long ForwardedCount { get; private set; }
+
+    public long DroppedCount { get; private set; }
+
+    /// <summary>Relays until <see cref="Stop"/>. It takes the calling thread.</summary>
+    public void Run()
+    {
+        while (!_isStopRequested)
+        {
+            var now = MonotonicClock.Now;
+            var count = ReceiveFromClients(now);
+            foreach (var client in _clients.Values)
+            {
+                count += ReceiveFromServer(client, now);
+            }
+
+            SendDueDatagrams(MonotonicClock.Now);
+            if (count == 0)
+            {
+                WaitForDatagrams();
+            }
+            else
+            {
+                _lastActivityAt = now;
+            }
+        }
+    }
+
+    /// <summary>Ends <see cref="Run"/>. Any thread may call it.</summary>
+    public void Stop()
+    {
+        _isStopRequested = true;
+        _clientFacingSocket.InterruptWait();
+    }
+
+    public void Dispose()
+    {
+        _clientFacingSocket.Dispose();
+        foreach (var client in _clients.Values)
+        {
+            client.ServerFacingSocket.Dispose();
+        }
+    }
+
+    /// <summary>Waits at the front; the ports of the clients are looked at often enough while there are any.</summary>
+    private void WaitForDatagrams()
+    {
+        // As long as datagrams come, those of the server wait no longer than a wake-up takes.
+        const long BusyPollMicroseconds = 50;
+        const long IdlePollMicroseconds = 5_000;
+        var poll =
+            MonotonicClock.Now - _lastActivityAt < BusyPollDuration ? BusyPollMicroseconds : IdlePollMicroseconds;
+        var next = _delayedDatagrams.TryPeek(out _, out var first)
+            ? Math.Max(0, first.DueAt - MonotonicClock.Now.Microseconds)
+            : long.MaxValue;
+        _clientFacingSocket.WaitForDatagrams(_clients.Count == 0 ? -1 : Math.Min(next, poll));
+    }
+
+    private int ReceiveFromClients(Instant now)
+    {
+        var count = _clientFacingSocket.ReceiveBatch();
+        for (var i = 0; i < count; i++)
+        {
+            var datagram = _clientFacingSocket.GetReceivedDatagram(i, out var from);
+            var client = GetOrAddClient(from, now);
+            ForwardOverSimulatedLink(
+                _clientToServerLink,
+                datagram,
+                client.ServerFacingSocket,
+                client.ServerEndPoint,
+                now
+            );
+        }
+
+        return count;
+    }
+
+    private int ReceiveFromServer(Client client, Instant now)
+    {
+        var count = client.ServerFacingSocket.ReceiveBatch();
+        for (var i = 0; i < count; i++)
+        {
+            var datagram = client.ServerFacingSocket.GetReceivedDatagram(i, out var from);
+            client.ServerEndPoint = from;
+            ForwardOverSimulatedLink(_serverToClientLink, datagram, _clientFacingSocket, client.ClientEndPoint, now);
+        }
+
+        return count;
+    }
+
+    private Client GetOrAddClient(PeerEndPoint from, Instant now)
+    {
+        if (!_clients.TryGetValue(from, out var client))
+        {
+            if (_clients.Count == MaxClients)
+            {
+                EvictLongestIdleClient();
+            }
+
+            client = new Client(from, UdpSocket.Open(_wildcardBindEndPoint), _options.ServerEndPoint.ToPeerEndPoint());
+            _clients.Add(from, client);
+        }
+
+        client.LastReceivedAt = now;
+        return client;
+    }
+
+    private void EvictLongestIdleClient()
+    {
+        Client? oldest = null;
+        foreach (var client in _clients.Values)
+        {
+            oldest = oldest is null || client.LastReceivedAt < oldest.LastReceivedAt ? client : oldest;
+        }
+
+        SendDueDatagrams(Instant.DistantFuture);
+        _clients.Remove(oldest!.ClientEndPoint);
+        oldest.ServerFacingSocket.Dispose();
+    }
+
+    private void ForwardOverSimulatedLink(
+        SimulatedLink link,
+        ReadOnlySpan<byte> datagram,
+        UdpSocket port,
+        PeerEndPoint to,
+        Instant now
+    )
+    {
+        Span<Instant> departures = stackalloc Instant[2];
+        var copies = link.ComputeDeliveryTimes(datagram.Length, now, departures);
+        DroppedCount += copies == 0 ? 1 : 0;
+        for (var i = 0; i < copies; i++)
+        {
+            if (departures[i] <= now)
+            {
+                datagram.CopyTo(port.ReserveOutgoingDatagram(datagram.Length, to));
+                ForwardedCount++;
+            }
+            else if (_delayedDatagrams.Count < MaxDelayedDatagrams)
+            {
+                var bytes = ArrayPool<byte>.Shared.Rent(datagram.Length);
+                datagram.CopyTo(bytes);
+                _delayedDatagrams.Enqueue(
+                    new DelayedDatagram(port, to, bytes, datagram.Length),
+                    (departures[i].Microseconds, _nextDelayQueueSequence++)
+                );
+            }
+        }
+    }
+
+    private void SendDueDatagrams(Instant now)
+    {
+        while (_delayedDatagrams.TryPeek(out var delayed, out var priority) && priority.DueAt <= now.Microseconds)
+        {
+            _delayedDatagrams.Dequeue();
+            delayed
+                .Bytes.AsSpan(0, delayed.Size)
+                .CopyTo(delayed.OutgoingSocket.ReserveOutgoingDatagram(delayed.Size, delayed.Destination));
+            ArrayPool<byte>.Shared.Return(delayed.Bytes);
+            ForwardedCount++;
+        }
+
+        _clientFacingSocket.Flush();
+        foreach (var client in _clients.Values)
+        {
+            client.ServerFacingSocket.Flush();
+        }
+    }
+
+    private readonly record struct DelayedDatagram(
+        UdpSocket OutgoingSocket,
+        PeerEndPoint Destination,
+        byte[] Bytes,
+        int Size
+    );
+
+    private sealed class Client(PeerEndPoint peer, UdpSocket port, PeerEndPoint server)
+    {
+        public PeerEndPoint ClientEndPoint { get; } = peer;
+
+        public UdpSocket ServerFacingSocket { get; } = port;
+
+        public PeerEndPoint ServerEndPoint { get; set; } = server;
+
+        public Instant LastReceivedAt { get; set; }
+    }
+}

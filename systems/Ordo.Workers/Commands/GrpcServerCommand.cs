@@ -1,0 +1,47 @@
+using System.Net;
+using Ordo.CommandLine;
+using Ordo.Workers.Grpc;
+
+namespace Ordo.Workers.Commands;
+
+/// <summary><c>ordo work grpc PORT</c>: serves reverse, split and isprime.</summary>
+internal static class GrpcServerCommand
+{
+    public static CliCommand Create()
+    {
+        var port = CliOptions.PortArgument("Where to listen.");
+        var host = ServerArguments.CreateHostOption();
+        var command = new CliCommand(
+            "grpc",
+            "Serves reverse, split and isprime over gRPC, to clients of any language. Ctrl-C ends it.",
+            "ordo work grpc 7720",
+            "ordo work grpc 7720 --host 0.0.0.0"
+        )
+        {
+            port,
+            host,
+        };
+        command.SetAction(
+            (parseResult, stop) =>
+                RunAsync(
+                    new IPEndPoint(parseResult.GetRequiredValue(host), parseResult.GetRequiredValue(port)),
+                    parseResult.InvocationConfiguration.Output,
+                    stop
+                )
+        );
+        return command;
+    }
+
+    private static async Task<int> RunAsync(IPEndPoint address, TextWriter output, CancellationToken stop)
+    {
+        var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var signals = new ShutdownSignals(() => stopped.TrySetResult());
+        await using var stopRegistration = stop.Register(() => stopped.TrySetResult());
+        await using var server = await GrpcServer.StartAsync(address, stop);
+        StandardError.WriteLine($"gRPC is served on {address}: ask with 'ordo work grpc-client {address}'.");
+        await stopped.Task;
+        output.WriteLine("Shutting down");
+        output.Flush();
+        return 0;
+    }
+}

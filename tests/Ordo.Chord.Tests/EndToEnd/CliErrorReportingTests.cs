@@ -1,0 +1,158 @@
+using Ordo.Chord.Core;
+using Ordo.Chord.Tests.Hosting;
+using Ordo.Chord.Tests.Node;
+
+namespace Ordo.Chord.Tests.EndToEnd;
+
+/// <summary>
+/// What makes no sense, or cannot be done, is one line that says what to do, and the right exit code.
+/// </summary>
+[Tier(TestTier.Integration)]
+public sealed class CliErrorReportingTests : IDisposable
+{
+    private readonly TemporaryFolder _tempFolder = new();
+
+    public void Dispose() => _tempFolder.Dispose();
+
+    [Theory]
+    [InlineData("chord", "a verb is missing")]
+    [InlineData("chord nothing", "there is no 'ordo chord nothing'")]
+    [InlineData("chord node", "'ordo chord node --help'")]
+    [InlineData("chord node here", "the address must be HOST:PORT")]
+    [InlineData("chord node 127.0.0.1:5000 127.0.0.1:5001 --bits 5", "a registry hands out the place")]
+    [InlineData("chord node 127.0.0.1:5001 --bits 161", "--bits must be 1 to 160, not '161'")]
+    [InlineData("chord node 127.0.0.1:5001 --join x", "--join must be HOST:PORT")]
+    [InlineData("chord node 127.0.0.1:5001 --replicas 0", "--replicas must be 1 to 16, not '0'")]
+    [InlineData("chord up --nodes 0", "--nodes must be 1 to 64, not '0'")]
+    [InlineData("chord get", "'ordo chord get --help'")]
+    [InlineData("chord get a --node nowhere", "--node must be HOST:PORT, the port from 1 to 65535, not 'nowhere'")]
+    [InlineData("chord put a", "'ordo chord put --help'")]
+    public async Task Invalid_usage_exits_with_code_2(string arguments, string expectedError)
+    {
+        var (exitCode, output, errors) = await RunCliAsync(arguments.Split(' '));
+        Assert.Equal(2, exitCode);
+        Assert.Empty(output);
+        Assert.Contains(expectedError, Assert.Single(errors), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("get a")]
+    [InlineData("put a b")]
+    [InlineData("rm a")]
+    [InlineData("ring")]
+    public async Task Unreachable_node_error_explains_how_to_start_one(string arguments)
+    {
+        var unusedAddress = FreeAddress.Allocate();
+        var (exitCode, output, errors) = await RunCliAsync([
+            "chord",
+            .. arguments.Split(' '),
+            "--node",
+            $"{unusedAddress}",
+        ]);
+        Assert.Equal(1, exitCode);
+        Assert.Empty(output);
+        Assert.Equal(
+            $"ordo: no node answers at {unusedAddress}: start one with 'ordo chord up', or name another with --node.",
+            Assert.Single(errors)
+        );
+    }
+
+    [Fact]
+    public async Task Unreachable_registry_error_explains_how_to_start_one()
+    {
+        var registry = FreeAddress.Allocate();
+        var (exitCode, _, errors) = await RunCliAsync(["chord", "node", $"{registry}", $"{FreeAddress.Allocate()}"]);
+        Assert.Equal(1, exitCode);
+        Assert.Contains(
+            $"start one with 'ordo chord registry {registry} 5'",
+            Assert.Single(errors),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Port_in_use_and_ring_mismatch_each_print_one_error()
+    {
+        await using var node = await SingleNodeRing.StartAsync();
+        var portInUse = await RunCliAsync(["chord", "node", node.NodeAddress]);
+        Assert.Equal(
+            (1, $"ordo: {node.NodeAddress} is taken: stop what listens there, or choose another port."),
+            (portInUse.ExitCode, Assert.Single(portInUse.ErrorLines))
+        );
+        var bitsMismatch = await RunCliAsync([
+            "chord",
+            "node",
+            $"{FreeAddress.Allocate()}",
+            "--join",
+            node.NodeAddress,
+            "--bits",
+            "8",
+        ]);
+        Assert.Equal(1, bitsMismatch.ExitCode);
+        Assert.Contains(
+            "give it the same --bits",
+            Assert.Single(DelayWarningFilter.RemoveDelayWarnings(bitsMismatch.ErrorLines)),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Put_accepts_the_maximum_text_size_and_rejects_one_more_byte()
+    {
+        await using var node = await SingleNodeRing.StartAsync();
+        var largest = new string('x', ChordOptions.MaxTextBytes);
+        var put = await ChordCliRunner.RunToExitAsync(
+            _tempFolder.Path,
+            largest,
+            "put",
+            "large",
+            "-",
+            "--node",
+            node.NodeAddress
+        );
+        Assert.Equal(0, put.ExitCode);
+        Assert.Equal([largest], (await RunCliAsync(["chord", "get", "large", "--node", node.NodeAddress])).OutputLines);
+        var oversizedPut = await ChordCliRunner.RunToExitAsync(
+            _tempFolder.Path,
+            largest + "y",
+            "put",
+            "larger",
+            "-",
+            "--node",
+            node.NodeAddress
+        );
+        Assert.Equal(1, oversizedPut.ExitCode);
+        Assert.Contains(
+            "the text has 1048577 bytes or more, allowed are 1048576",
+            Assert.Single(oversizedPut.ErrorLines),
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public async Task Put_rejects_invalid_UTF8_input()
+    {
+        await using var process = TestChildProcess.StartShellCommand(
+            _tempFolder.Path,
+            "printf '\\377' | ./ordo chord put key -"
+        );
+        Assert.Equal(1, await process.WaitForExitAsync());
+        Assert.Equal("ordo: the text on the standard input is no UTF-8.", Assert.Single(process.ErrorLines));
+    }
+
+    [Fact]
+    public async Task Reports_a_node_address_passed_as_the_registry()
+    {
+        await using var node = await SingleNodeRing.StartAsync();
+        var (exitCode, _, errors) = await RunCliAsync(["chord", "node", node.NodeAddress, $"{FreeAddress.Allocate()}"]);
+        Assert.Equal(1, exitCode);
+        Assert.StartsWith(
+            $"ordo: {node.NodeAddress} is a node, not a registry: ",
+            Assert.Single(errors),
+            StringComparison.Ordinal
+        );
+    }
+
+    private Task<ProcessResult> RunCliAsync(string[] arguments) =>
+        TestChildProcess.RunOrdoAsync(_tempFolder.Path, arguments);
+}

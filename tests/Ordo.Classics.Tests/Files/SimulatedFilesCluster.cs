@@ -1,0 +1,188 @@
+using Ordo.Classics.Core;
+using Ordo.Classics.Core.Files;
+using Ordo.Primitives;
+
+namespace Ordo.Classics.Tests.Files;
+
+/// <summary>Three nodes in simulated time, with only the faults that a test asks for.</summary>
+internal sealed class SimulatedFilesCluster
+{
+    private static readonly int[] ServerIds = [0, 1, 2];
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>This is enough for an election and the delay before a quorum bootstraps a cluster.</summary>
+    private const double StartupSettleSeconds = 4;
+
+    private readonly FilesNode?[] _nodes = new FilesNode?[ServerIds.Length];
+    private readonly List<byte[]>[] _journalRecordsByServer =
+    [
+        [],
+        [],
+        [],
+    ];
+    private readonly Queue<Action> _pendingMessageDeliveries = [];
+    private readonly Dictionary<Address, string> _responsesByClient = [];
+    private Instant _now;
+    private long _lastClientOrStartupId;
+
+    /// <summary>Decides from the sender, the receiver and the message whether the message is lost.</summary>
+    public Func<int, int, Message, bool> DropMessagePredicate { get; set; } = (_, _, _) => false;
+
+    /// <summary>Changes a message on its way to another server.</summary>
+    public Func<Message, Message> MessageRewriter { get; set; } = message => message;
+
+    /// <summary>The console lines so far.</summary>
+    public List<(int Server, string Line)> PrintedLines { get; } = [];
+
+    /// <summary>The messages between servers so far, including the lost ones.</summary>
+    public List<(int From, int To, Message Message)> SentMessages { get; } = [];
+
+    /// <summary>The server that was established as the leader last.</summary>
+    public int LastEstablishedLeaderId => SentMessages.FindLast(sent => sent.Message is NewLeaderCommit).From;
+
+    public static FileCommand ParseCommand(string line) =>
+        FileCommand.TryParse(line, out var command) ? command : throw new ArgumentException(line);
+
+    /// <summary>The token that a server has announced last.</summary>
+    public long GetLastAnnouncedLeaderToken(int server) =>
+        SentMessages
+            .Where(sent => sent.From == server)
+            .Select(sent => sent.Message)
+            .OfType<CoordinatorMessage>()
+            .Last()
+            .LeaderToken;
+
+    public void StartServersAndSettle(params int[] servers)
+    {
+        foreach (var server in servers)
+        {
+            StartNode(server, importedHistory: null);
+        }
+
+        RunForSeconds(StartupSettleSeconds);
+    }
+
+    public void StartWithHistoryAndSettle(int server, params Transaction[] importedHistory)
+    {
+        StartNode(server, importedHistory);
+        RunForSeconds(StartupSettleSeconds);
+    }
+
+    public void KillServer(int server, bool losesDisk = false)
+    {
+        _nodes[server] = null;
+        if (losesDisk)
+        {
+            _journalRecordsByServer[server].Clear();
+        }
+
+        foreach (var peer in ServerIds)
+        {
+            StepServer(peer, (node, effects) => node.OnDisconnected(Address.ForNode(server), _now, effects));
+        }
+    }
+
+    /// <summary>Copies a server's disk. The result puts the copy back, as a restore from a backup does.</summary>
+    public Action BackUpDiskAndGetRestoreAction(int server)
+    {
+        List<byte[]> copy = [.. _journalRecordsByServer[server]];
+        return () => _journalRecordsByServer[server] = copy;
+    }
+
+    public void DeliverMessage(int from, int to, Message message) =>
+        StepServer(to, (node, effects) => node.Receive(Address.ForNode(from), message, _now, effects));
+
+    /// <summary>Sends a command without letting time pass.</summary>
+    public Address SendClientCommand(int server, string line)
+    {
+        var client = Address.ForClient(++_lastClientOrStartupId);
+        StepServer(server, (node, effects) =>
+            node.Receive(client, new ClientRequest(ParseCommand(line)), _now, effects)
+        );
+        RunForSeconds(seconds: 0);
+        return client;
+    }
+
+    public string RunUntilResponse(Address client)
+    {
+        var deadline = _now + TimeSpan.FromSeconds(5);
+        while (!_responsesByClient.ContainsKey(client) && _now < deadline)
+        {
+            RunForSeconds(TickInterval.TotalSeconds);
+        }
+
+        return _responsesByClient[client];
+    }
+
+    public string ExecuteClientCommand(int server, string line) => RunUntilResponse(SendClientCommand(server, line));
+
+    public void RunForSeconds(double seconds)
+    {
+        var end = _now + TimeSpan.FromSeconds(seconds);
+        while (true)
+        {
+            while (_pendingMessageDeliveries.TryDequeue(out var deliver))
+            {
+                deliver();
+            }
+
+            if (_now >= end)
+            {
+                return;
+            }
+
+            _now += TickInterval;
+            foreach (var server in ServerIds.Where(server => _nodes[server]?.NextTickAt <= _now))
+            {
+                StepServer(server, (node, effects) => node.Tick(_now, effects));
+            }
+        }
+    }
+
+    private void StartNode(int server, Transaction[]? importedHistory)
+    {
+        var options = new FilesNodeOptions(
+            server,
+            ServerIds,
+            RequestAndSessionIdSeed: ++_lastClientOrStartupId << 32,
+            LeaderToken: 1000 + _lastClientOrStartupId
+        )
+        {
+            ReplayWindowBytes = 100,
+        };
+        _nodes[server] = new FilesNode(options, [.. _journalRecordsByServer[server]])
+        {
+            HistoryToImport = importedHistory,
+        };
+        StepServer(server, (node, effects) => node.Start(_now, effects));
+    }
+
+    private void StepServer(int server, Action<FilesNode, Effects<Message>> applyInput)
+    {
+        if (_nodes[server] is not { } node)
+        {
+            return;
+        }
+
+        var effects = new Effects<Message>();
+        applyInput(node, effects);
+        _journalRecordsByServer[server].AddRange(effects.RecordsToPersist);
+        PrintedLines.AddRange(effects.ConsoleLines.Select(line => (server, line)));
+        foreach (var (to, message) in effects.OutgoingMessages)
+        {
+            if (message is ClientResponse response)
+            {
+                _responsesByClient.Add(to, response.Text);
+            }
+            else if (!to.IsClient)
+            {
+                var receiver = (int)to.Number;
+                SentMessages.Add((server, receiver, message));
+                if (!DropMessagePredicate(server, receiver, message))
+                {
+                    _pendingMessageDeliveries.Enqueue(() => DeliverMessage(server, receiver, MessageRewriter(message)));
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication.Tests;
+
+/// <summary>What a member does with principals, besides passing them to the state machine.</summary>
+public sealed class MemberAccessControlTests
+{
+    private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
+
+    private readonly ThreeMemberCluster _cluster = new();
+
+    public MemberAccessControlTests()
+    {
+        _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
+        foreach (
+            var (id, other) in MemberIds.SelectMany(id =>
+                MemberIds.Where(other => other != id).Select(other => (id, other))
+            )
+        )
+        {
+            _cluster.EnqueueInput(
+                id,
+                new HandshakeReceivedInput(
+                    new Handshake(
+                        other,
+                        id,
+                        _cluster.Configuration.FindMember(other)!.DirectoryId,
+                        _cluster.Configuration
+                    )
+                )
+            );
+        }
+
+        GrantAdmin("root");
+    }
+
+    [Fact]
+    public void Leader_rejects_a_membership_change_from_a_revoked_or_anonymous_client()
+    {
+        var revoked = GrantAdmin("fired");
+        SubmitAndAssertOk(new SetAccessCommand("fired", default, []));
+
+        foreach (var principal in new[] { revoked, Principal.Anonymous })
+        {
+            var callback = new ResultRecordingCallback();
+            _cluster.EnqueueInput(
+                _cluster.LeaderId,
+                new MembershipChangeInput(
+                    callback,
+                    new MembershipChange.RemoveMember(_cluster.FirstFollowerId.Value),
+                    principal
+                )
+            );
+            _cluster.RunUntil(() => callback.Failure is not null || callback.Result is not null);
+            Assert.Contains("admin permission", callback.Failure?.Reason, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Revocation_in_the_last_command_survives_a_restart_without_a_quorum()
+    {
+        GrantAdmin("fired");
+        SubmitAndAssertOk(new SetAccessCommand("fired", default, []));
+        _cluster.RunFor(1000);
+        Array.ForEach(MemberIds, _cluster.KillMemberWithPowerLoss);
+
+        _cluster.StartMember(MemberIds[0]);
+        _cluster.RunFor(100);
+
+        Assert.Equal("root", Assert.Single(_cluster[MemberIds[0]].State.AccessControl.Users).Name);
+    }
+
+    [Fact]
+    public void One_user_cannot_fill_the_queue_of_pending_commands()
+    {
+        var (heavyUser, lightUser) = (GrantAdmin("greedy"), GrantAdmin("modest"));
+        var command = new NextIdsCommand("ids");
+
+        var flood = Enumerable
+            .Range(0, 17_000)
+            .Select(_ => _cluster.SubmitCommand(_cluster.LeaderId, command, principal: heavyUser))
+            .ToList();
+        var other = _cluster.SubmitCommand(_cluster.LeaderId, command, principal: lightUser);
+        _cluster.RunUntil(() => other.Result is not null || other.Failure is not null);
+
+        Assert.NotNull(flood[^1].Failure);
+        Assert.NotNull(other.Result);
+        var later = _cluster.SubmitCommand(_cluster.LeaderId, command, principal: heavyUser);
+        _cluster.RunUntil(() => later.Result is not null);
+    }
+
+    private Principal GrantAdmin(string name)
+    {
+        SubmitAndAssertOk(new SetAccessCommand(name, default, [new AccessRule(Permission.Admin, "")]));
+        return _cluster[_cluster.LeaderId].State.AccessControl.Users.Single(user => user.Name == name).TokenPrincipal;
+    }
+
+    private void SubmitAndAssertOk(Command command)
+    {
+        var callback = _cluster.SubmitCommand(_cluster.LeaderId, command);
+        _cluster.RunUntil(() => callback.Result is not null || callback.Failure is not null);
+        Assert.Equal(CommandStatus.Ok, callback.Result?.Status);
+    }
+}

@@ -1,0 +1,159 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>
+/// A random stream of commands that meets itself: few names, keys and sessions, retries, old and new boots, time that
+/// creeps, jumps and turns back, so that every branch of the state is taken often.
+/// </summary>
+internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
+{
+    private readonly SeededRandom _random = new(seed);
+    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastCommandIdByMember = [];
+    private readonly List<ulong> _sessionIds = [1];
+    private readonly List<CommandEnvelope> _commandHistory = [];
+    private readonly ByteWriter _encodeBuffer = new();
+    private readonly RandomTopicWorkload _topicWorkload = new(seed);
+    private long _clusterTimeMs = 1_700_000_000_000;
+
+    /// <summary>Limits that the stream reaches.</summary>
+    public static StateLimits SmallStateLimits { get; } =
+        new()
+        {
+            MaxSequences = 4,
+            MaxIdempotencyKeys = 12,
+            MaxSessions = 4,
+            MaxStoredResponses = 12,
+            MaxTopics = 3,
+            MaxMessagesExpiredPerCommand = 2,
+            MaxIdempotencyKeysExpiredPerCommand = 2,
+            MaxSessionsExpiredPerCommand = 1,
+        };
+
+    public string NextSequenceName() => ((char)('a' + _random.Next(6))).ToString();
+
+    public string NextIdempotencyKey() => ((char)('k' + _random.Next(8))).ToString();
+
+    public ulong PickRecentSessionId() => _sessionIds[^(1 + _random.Next(Math.Min(_sessionIds.Count, 6)))];
+
+    public ulong PickRandomRequestNumber() => (ulong)_random.NextInRange(1, 30);
+
+    public CommandEnvelope NextEnvelope()
+    {
+        _clusterTimeMs += NextTimeStepMs();
+        var retry =
+            _commandHistory.Count > 0 && _random.NextBool(0.2)
+                ? _commandHistory[^(1 + _random.Next(Math.Min(_commandHistory.Count, 40)))]
+                : null;
+        var command = retry?.Command ?? NextCommand();
+        var session = retry is not null ? retry.SessionRequestId : NextSessionRequestId();
+        var envelope = new CommandEnvelope(
+            NextOrigin(),
+            _clusterTimeMs,
+            session,
+            command,
+            command.RequiredFeatureLevel > FeatureLevel.Initial ? _topicWorkload.NextWallClockMs() : 0
+        );
+        _commandHistory.Add(envelope);
+        return envelope;
+    }
+
+    public byte[] NextEncodedCommand() => Encode(NextEnvelope());
+
+    public byte[] Encode(CommandEnvelope envelope)
+    {
+        _encodeBuffer.Clear();
+        CommandCodec.Encode(
+            _encodeBuffer,
+            envelope.Origin,
+            envelope.ClusterTimeMs,
+            envelope.SessionRequestId,
+            envelope.Command,
+            envelope.WallClockMs
+        );
+        return _encodeBuffer.ToArray();
+    }
+
+    /// <summary>Tells what came of a command, so that later ones can use the session it opened.</summary>
+    public void ObserveResult(CommandResult result)
+    {
+        if (result.SessionId != 0)
+        {
+            _sessionIds.Add(result.SessionId);
+        }
+
+        _topicWorkload.ObserveResult(_commandHistory[^1].Command, result);
+    }
+
+    private long NextTimeStepMs() =>
+        _random.Next(100) switch
+        {
+            < 60 => _random.NextInRange(0, 20),
+            < 85 => _random.NextInRange(0, 2000),
+            < 90 => -_random.NextInRange(0, 5000),
+            < 97 => _random.NextInRange(0, StateMachineDriver.HourMs),
+            < 99 => _random.NextInRange(StateMachineDriver.HourMs, StateMachineDriver.DayMs),
+            _ => (7 * StateMachineDriver.DayMs) + 1,
+        };
+
+    private Origin NextOrigin()
+    {
+        var member = new MemberId(1 + _random.Next(3));
+        var (incarnation, number) = _lastCommandIdByMember.GetValueOrDefault(member, (1UL, 0UL));
+        switch (_random.Next(40))
+        {
+            case 0:
+                return new Origin(member, incarnation, Math.Max(1, number)); // sent again
+            case 1:
+                return new Origin(member, incarnation, number + 2); // a gap
+            case 2:
+                return new Origin(member, incarnation + 1, 2); // a boot that does not begin with 1
+            case 3 when incarnation > 1:
+                return new Origin(member, incarnation - 1, number + 1); // from before the restart
+            case 4:
+                incarnation += (ulong)_random.NextInRange(1, 3);
+                number = 0;
+                break;
+            default:
+                break;
+        }
+
+        _lastCommandIdByMember[member] = (incarnation, number + 1);
+        return new Origin(member, incarnation, number + 1);
+    }
+
+    private SessionRequestId? NextSessionRequestId()
+    {
+        if (topicsOnly || _random.NextBool(0.5))
+        {
+            return null;
+        }
+
+        var lowestPending = PickRandomRequestNumber();
+        var distance = _random.NextBool(0.05) ? (ulong)_random.NextInRange(1000, 1050) : (ulong)_random.Next(12);
+        return new SessionRequestId(PickRecentSessionId(), lowestPending + distance, lowestPending);
+    }
+
+    private Command NextCommand() =>
+        topicsOnly || _random.NextBool(0.2)
+            ? _topicWorkload.NextCommand()
+            : _random.Next(20) switch
+            {
+                0 or 1 => new OpenSessionCommand(),
+                2 => new CloseSessionCommand(PickRecentSessionId()),
+                3 => new RemoveSequenceCommand(NextSequenceName()),
+                6 => new SetKeyRetentionCommand(NextSequenceName(), _random.NextInRange(1000, 20_000)),
+                4 or 5 => new CreateSequenceCommand(
+                    NextSequenceName(),
+                    _random.NextBool(0.3) ? long.MaxValue - _random.Next(20) : _random.Next(2),
+                    _random.NextBool(0.3) ? SequenceRules.MaxStep : 1 + _random.Next(2),
+                    _random.NextBool(0.5) ? _random.NextInRange(1000, 20_000) : null
+                ),
+                _ => new NextIdsCommand(
+                    NextSequenceName(),
+                    1 + _random.Next(3),
+                    _random.NextBool(0.8),
+                    _random.NextBool(0.7) ? NextIdempotencyKey() : null
+                ),
+            };
+}

@@ -1,0 +1,84 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>
+/// Random commands on a few topics: small rooms, limits that are reached, checkpoints whose parts come in order or do
+/// not.
+/// </summary>
+internal sealed class RandomTopicWorkload(ulong seed)
+{
+    private readonly SeededRandom _random = new(~seed);
+    private long _lastPublishedOffset = 1;
+
+    public long NextWallClockMs() => _random.NextInRange(0, 1000);
+
+    /// <summary>Tells what came of a command, so that later ones speak of offsets that there are.</summary>
+    public void ObserveResult(Command command, CommandResult result)
+    {
+        if (command is PublishCommand && result.Status == CommandStatus.Ok)
+        {
+            _lastPublishedOffset = result.LastIdOrOffset;
+        }
+    }
+
+    public Command NextCommand() =>
+        _random.Next(42) switch
+        {
+            >= 40 => new SetQuotasCommand(
+                Quotas.Default with
+                {
+                    MaxTotalTopicBytes = _random.NextBool(0.8) ? 900 : _random.NextInRange(0, 1200),
+                }
+            ),
+            0 => new RaiseFeatureLevelCommand(FeatureLevel.Topics),
+            1 when _random.NextBool(0.3) => new RemoveTopicCommand(NextName()),
+            < 5 => new SetTopicCommand(NextName(), NextRetention(), _random.NextBool(0.7)),
+            < 9 => new SetConsumerOffsetCommand(
+                NextName(),
+                NextName(),
+                _random.NextBool(0.2) ? 0 : PickOffsetNearLastPublished(),
+                _random.NextBool(0.3)
+            ),
+            < 12 => new SkipMessageCommand(NextName(), PickOffsetNearLastPublished()),
+            < 19 => new CheckpointPartCommand(
+                NextName(),
+                PickCheckpointUploadId(),
+                _random.NextBool(0.7) ? 0 : 1 + _random.Next(2),
+                NextBytes(80)
+            ),
+            < 24 => new SealCheckpointCommand(
+                NextName(),
+                PickCheckpointUploadId(),
+                _random.NextBool(0.8) ? 1 : 2,
+                PickOffsetNearLastPublished()
+            ),
+            _ => new PublishCommand(
+                NextName(),
+                [.. Enumerable.Range(0, 1 + _random.Next(4)).Select(_ => NextMessage())],
+                _random.NextBool(0.8),
+                _random.NextBool(0.3) ? NextName() : null
+            ),
+        };
+
+    private string NextName() => _random.NextBool(0.7) ? "a" : ((char)('a' + _random.Next(5))).ToString();
+
+    private long PickOffsetNearLastPublished() => Math.Max(1, _lastPublishedOffset + 2 - _random.Next(9));
+
+    private ulong PickCheckpointUploadId() => _random.NextBool(0.9) ? 7UL : 8UL;
+
+    private TopicRetention NextRetention()
+    {
+        var retention = new TopicRetention(
+            _random.NextBool(0.5) ? 0 : 1 + _random.Next(9),
+            _random.NextBool(0.5) ? 0 : _random.NextInRange(1, 300),
+            _random.NextBool(0.5) ? 0 : _random.NextInRange(1, 3000)
+        );
+        return retention with { RequireCheckpoint = retention.MaxBytes % 5 == 1 };
+    }
+
+    private MessageContent NextMessage() => new(NextBytes(50), _random.NextBool(0.5) ? "" : "text/plain");
+
+    private byte[] NextBytes(int maxLength) =>
+        [.. Enumerable.Repeat((byte)_random.Next(3), _random.NextBool(0.3) ? 1 : _random.Next(maxLength))];
+}

@@ -1,0 +1,399 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>
+/// The state as one would explain it: plain dictionaries, everything looked at afresh with each command, nothing
+/// incremental, nothing lazy. The real one must answer just the same.
+/// </summary>
+internal sealed class ReferenceStateModel(StateLimits limits)
+{
+    private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastAppliedCommandIdByMember = [];
+    private readonly Dictionary<ulong, ModelSession> _sessions = [];
+    private int _featureLevel = 1;
+
+    public Dictionary<string, ModelSequence> Sequences { get; } = [];
+
+    /// <summary>The removed names and the ids that would have come next, in the order of removal.</summary>
+    public List<(string Name, long NextId)> RemovedSequenceTombstones { get; } = [];
+
+    public ReferenceTopicTableModel Topics { get; } = new(limits);
+
+    public ulong Position { get; private set; }
+
+    public long ClusterTimeMs { get; private set; }
+
+    public (ApplyOutcome Outcome, CommandResult Result) Apply(CommandEnvelope envelope)
+    {
+        var outcome = ClassifyOrigin(envelope.Origin);
+        if (outcome != ApplyOutcome.Applied)
+        {
+            return (outcome, default);
+        }
+
+        _lastAppliedCommandIdByMember[envelope.Origin.Member] = (
+            envelope.Origin.Incarnation,
+            envelope.Origin.CommandNumber
+        );
+        Position++;
+        ClusterTimeMs = Math.Max(ClusterTimeMs, envelope.ClusterTimeMs);
+        RemoveExpiredKeysSessionsAndMessages();
+        if (envelope.Command.RequiredFeatureLevel > _featureLevel)
+        {
+            return (outcome, CommandResult.FromStatus(CommandStatus.FeatureLevelTooLow));
+        }
+
+        return (
+            outcome,
+            envelope.SessionRequestId is { } request ? ExecuteInSession(request, envelope) : Execute(envelope)
+        );
+    }
+
+    public IdempotencyKeyInfo? FindIdempotencyKey(string name, string key) =>
+        Sequences.TryGetValue(name, out var sequence)
+        && sequence.ResponsesByIdempotencyKey.TryGetValue(key, out var stored)
+            ? new IdempotencyKeyInfo(
+                stored.Response.FirstIdOrOffset,
+                stored.Response.LastIdOrOffset,
+                sequence.IdIncrement,
+                stored.Response.IdempotencyKeyExpiresAtMs
+            )
+            : null;
+
+    public CommandResult? FindStoredSessionResult(ulong session, ulong number) =>
+        _sessions.TryGetValue(session, out var modelSession)
+        && modelSession.ResponsesByRequestNumber.TryGetValue(number, out var response)
+            ? response.Result
+            : null;
+
+    private ApplyOutcome ClassifyOrigin(Origin origin)
+    {
+        var (incarnation, number) = _lastAppliedCommandIdByMember.GetValueOrDefault(origin.Member);
+        return origin switch
+        {
+            _ when origin.Incarnation < incarnation => ApplyOutcome.StaleIncarnation,
+            _ when origin.Incarnation > incarnation => origin.CommandNumber == 1
+                ? ApplyOutcome.Applied
+                : ApplyOutcome.OriginOutOfOrder,
+            _ when origin.CommandNumber <= number => ApplyOutcome.DuplicateOrigin,
+            _ => origin.CommandNumber == number + 1 ? ApplyOutcome.Applied : ApplyOutcome.OriginOutOfOrder,
+        };
+    }
+
+    private void RemoveExpiredKeysSessionsAndMessages()
+    {
+        foreach (var sequence in Sequences.Values)
+        {
+            foreach (
+                var (key, _) in sequence
+                    .ResponsesByIdempotencyKey.Where(stored =>
+                        stored.Value.Response.IdempotencyKeyExpiresAtMs <= ClusterTimeMs
+                    )
+                    .ToList()
+            )
+            {
+                sequence.ResponsesByIdempotencyKey.Remove(key);
+            }
+        }
+
+        foreach (
+            var (id, _) in _sessions
+                .Where(session => ClusterTimeMs - session.Value.LastUsedAtMs > 24 * 60 * 60 * 1000)
+                .ToList()
+        )
+        {
+            _sessions.Remove(id);
+        }
+
+        Topics.RemoveExpiredKeysAndMessages(ClusterTimeMs);
+    }
+
+    private bool IsIdempotencyKeyTableFull =>
+        Sequences.Values.Sum(sequence => sequence.ResponsesByIdempotencyKey.Count) + Topics.IdempotencyKeyCount
+        >= limits.MaxIdempotencyKeys;
+
+    private CommandResult ExecuteInSession(SessionRequestId request, CommandEnvelope envelope)
+    {
+        if (!_sessions.TryGetValue(request.SessionId, out var session))
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionNotFound);
+        }
+
+        session.LastUsedAtMs = ClusterTimeMs;
+        if (request.RequestNumber < session.LowestPendingRequestNumber)
+        {
+            return CommandResult.FromStatus(CommandStatus.ResponseDiscarded);
+        }
+
+        if (request.RequestNumber - request.LowestPendingRequestNumber >= 1024)
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionWindowExceeded);
+        }
+
+        session.LowestPendingRequestNumber = Math.Max(
+            session.LowestPendingRequestNumber,
+            request.LowestPendingRequestNumber
+        );
+        foreach (
+            var number in session
+                .ResponsesByRequestNumber.Keys.Where(number => number < session.LowestPendingRequestNumber)
+                .ToList()
+        )
+        {
+            session.ResponsesByRequestNumber.Remove(number);
+        }
+
+        if (session.ResponsesByRequestNumber.TryGetValue(request.RequestNumber, out var response))
+        {
+            return response.Request.HasSameEncodedBodyAs(envelope.Command)
+                ? response.Result with
+                {
+                    IsReplayed = true,
+                }
+                : CommandResult.FromStatus(CommandStatus.RequestNumberReused);
+        }
+
+        if (_sessions.Values.Sum(other => other.ResponsesByRequestNumber.Count) >= limits.MaxStoredResponses)
+        {
+            return CommandResult.FromStatus(CommandStatus.ResponseQuotaExceeded);
+        }
+
+        var result = Execute(envelope);
+        if (
+            result.Status
+            is not (
+                CommandStatus.KeyQuotaExceeded
+                or CommandStatus.SequenceQuotaExceeded
+                or CommandStatus.SessionQuotaExceeded
+                or CommandStatus.TopicQuotaExceeded
+                or CommandStatus.ConsumerQuotaExceeded
+                or CommandStatus.MessageQuotaExceeded
+            )
+        )
+        {
+            session.ResponsesByRequestNumber[request.RequestNumber] = (envelope.Command, result);
+        }
+
+        return result;
+    }
+
+    private CommandResult Execute(CommandEnvelope envelope) =>
+        envelope.Command switch
+        {
+            NextIdsCommand next => NextIds(next),
+            CreateSequenceCommand create => CreateSequence(create),
+            RemoveSequenceCommand remove => RemoveSequence(remove),
+            SetKeyRetentionCommand set => SetIdempotencyKeyRetention(set),
+            OpenSessionCommand => OpenSession(),
+            CloseSessionCommand close => CloseSession(close),
+            RaiseFeatureLevelCommand raise => RaiseFeatureLevel(raise),
+            var command => Topics.Execute(
+                command,
+                envelope.WallClockMs,
+                new CommandContext(Position, ClusterTimeMs),
+                IsIdempotencyKeyTableFull
+            ),
+        };
+
+    private CommandResult RaiseFeatureLevel(RaiseFeatureLevelCommand raise)
+    {
+        _featureLevel = raise.TargetLevel;
+        return CommandResult.FromStatus(CommandStatus.Ok);
+    }
+
+    private CommandResult NextIds(NextIdsCommand next)
+    {
+        Sequences.TryGetValue(next.Name, out var sequence);
+        if (
+            next.IdempotencyKey is not null
+            && sequence is not null
+            && sequence.ResponsesByIdempotencyKey.TryGetValue(next.IdempotencyKey, out var stored)
+        )
+        {
+            return stored.Request == next
+                ? stored.Response with
+                {
+                    IsReplayedByIdempotencyKey = true,
+                }
+                : new CommandResult
+                {
+                    Status = CommandStatus.IdempotencyKeyReused,
+                    IdempotencyKeyExpiresAtMs = stored.Response.IdempotencyKeyExpiresAtMs,
+                };
+        }
+
+        if (sequence is null && !next.CreateIfMissing)
+        {
+            return CommandResult.FromStatus(CommandStatus.NotFound);
+        }
+
+        if (
+            sequence is null
+            && RemovedSequenceTombstones.Find(removed => removed.Name == next.Name) is { Name: not null } removed
+        )
+        {
+            return new CommandResult { Status = CommandStatus.SequenceRemoved, FirstIdOrOffset = removed.NextId };
+        }
+
+        if (next.IdempotencyKey is not null && IsIdempotencyKeyTableFull)
+        {
+            return CommandResult.FromStatus(CommandStatus.KeyQuotaExceeded);
+        }
+
+        if (sequence is null && Sequences.Count >= limits.MaxSequences)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceQuotaExceeded);
+        }
+
+        sequence ??= Sequences[next.Name] = new ModelSequence
+        {
+            StartId = 1,
+            IdIncrement = 1,
+            LastId = 0,
+            IdempotencyKeyRetentionMs = 7 * StateMachineDriver.DayMs,
+        };
+        EvictOldestRemovedSequenceNames();
+        return sequence.AllocateIds(next, ClusterTimeMs);
+    }
+
+    private CommandResult RemoveSequence(RemoveSequenceCommand remove)
+    {
+        if (!Sequences.Remove(remove.Name, out var sequence))
+        {
+            return CommandResult.FromStatus(CommandStatus.NotFound);
+        }
+
+        RemovedSequenceTombstones.Add(
+            (remove.Name, (long)Int128.Min(sequence.LastId + sequence.IdIncrement, long.MaxValue))
+        );
+        return CommandResult.FromStatus(CommandStatus.Ok);
+    }
+
+    private void EvictOldestRemovedSequenceNames() =>
+        RemovedSequenceTombstones.RemoveRange(
+            0,
+            Math.Max(0, Sequences.Count + RemovedSequenceTombstones.Count - limits.MaxSequences)
+        );
+
+    private CommandResult SetIdempotencyKeyRetention(SetKeyRetentionCommand set)
+    {
+        if (!Sequences.TryGetValue(set.Name, out var sequence))
+        {
+            return CommandResult.FromStatus(CommandStatus.NotFound);
+        }
+
+        sequence.IdempotencyKeyRetentionMs = set.IdempotencyKeyRetentionMs;
+        return sequence.ToSettingsResult(CommandStatus.Ok);
+    }
+
+    private CommandResult CreateSequence(CreateSequenceCommand create)
+    {
+        var existed = Sequences.TryGetValue(create.Name, out var sequence);
+        if (!existed && Sequences.Count >= limits.MaxSequences)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceQuotaExceeded);
+        }
+
+        sequence ??= Sequences[create.Name] = new ModelSequence
+        {
+            StartId = create.StartId,
+            IdIncrement = create.Step,
+            LastId = create.StartId - create.Step,
+            IdempotencyKeyRetentionMs = create.IdempotencyKeyRetentionMs ?? 7 * StateMachineDriver.DayMs,
+        };
+        var isSameConfiguration =
+            (sequence.StartId, sequence.IdIncrement, sequence.IdempotencyKeyRetentionMs)
+            == (create.StartId, create.Step, create.IdempotencyKeyRetentionMs ?? sequence.IdempotencyKeyRetentionMs);
+        var removedEntry = RemovedSequenceTombstones.Find(removed => removed.Name == create.Name);
+        RemovedSequenceTombstones.Remove(removedEntry);
+        EvictOldestRemovedSequenceNames();
+        return sequence.ToSettingsResult(
+            isSameConfiguration ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch
+        ) with
+        {
+            AlreadyExisted = existed,
+            FirstIdOrOffset = removedEntry.NextId,
+        };
+    }
+
+    private CommandResult OpenSession()
+    {
+        if (_sessions.Count >= limits.MaxSessions)
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionQuotaExceeded);
+        }
+
+        _sessions.Add(Position, new ModelSession { LastUsedAtMs = ClusterTimeMs });
+        return new CommandResult { Status = CommandStatus.Ok, SessionId = Position };
+    }
+
+    private CommandResult CloseSession(CloseSessionCommand close) =>
+        _sessions.Remove(close.SessionId)
+            ? new CommandResult { Status = CommandStatus.Ok, SessionId = close.SessionId }
+            : CommandResult.FromStatus(CommandStatus.SessionNotFound);
+
+    internal sealed class ModelSequence
+    {
+        public required long StartId { get; init; }
+
+        public required long IdIncrement { get; init; }
+
+        public required long IdempotencyKeyRetentionMs { get; set; }
+
+        /// <summary>When the key that came last expires.</summary>
+        public long LastIdempotencyKeyExpiryMs { get; set; }
+
+        /// <summary>Wider than an id, so that the end needs no care.</summary>
+        public required Int128 LastId { get; set; }
+
+        public Dictionary<string, (NextIdsCommand Request, CommandResult Response)> ResponsesByIdempotencyKey { get; } =
+        [];
+
+        public CommandResult ToSettingsResult(CommandStatus status) =>
+            new()
+            {
+                Status = status,
+                SequenceStart = StartId,
+                SequenceStep = IdIncrement,
+                LastIdOrOffset = (long)LastId,
+                IdempotencyKeyRetentionMs = IdempotencyKeyRetentionMs,
+            };
+
+        public CommandResult AllocateIds(NextIdsCommand next, long timeMs)
+        {
+            var last = LastId + ((Int128)next.Count * IdIncrement);
+            if (last > long.MaxValue)
+            {
+                return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
+            }
+
+            var response = new CommandResult
+            {
+                Status = CommandStatus.Ok,
+                FirstIdOrOffset = (long)(LastId + IdIncrement),
+                LastIdOrOffset = (long)last,
+                SequenceStep = IdIncrement,
+                IdempotencyKeyExpiresAtMs = next.IdempotencyKey is null
+                    ? 0
+                    : Math.Max(timeMs + IdempotencyKeyRetentionMs, LastIdempotencyKeyExpiryMs),
+            };
+            LastId = last;
+            if (next.IdempotencyKey is not null)
+            {
+                LastIdempotencyKeyExpiryMs = response.IdempotencyKeyExpiresAtMs;
+                ResponsesByIdempotencyKey[next.IdempotencyKey] = (next, response);
+            }
+
+            return response;
+        }
+    }
+
+    private sealed class ModelSession
+    {
+        public long LastUsedAtMs { get; set; }
+
+        public ulong LowestPendingRequestNumber { get; set; } = 1;
+
+        public Dictionary<ulong, (Command Request, CommandResult Result)> ResponsesByRequestNumber { get; } = [];
+    }
+}

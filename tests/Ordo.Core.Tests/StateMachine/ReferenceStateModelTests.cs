@@ -1,0 +1,116 @@
+namespace Ordo.StateMachine.Tests;
+
+public sealed class ReferenceStateModelTests
+{
+    private const int CommandsPerSeed = 2000;
+
+    [Fact]
+    public void State_machine_matches_the_reference_model()
+    {
+        var seen = new HashSet<(ApplyOutcome, CommandStatus, bool)>();
+        foreach (var seed in TestSeed.GetSeeds(20))
+        {
+            RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed), seed, seen);
+            RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed, topicsOnly: true), seed, seen);
+        }
+
+        // The streams are worth something only if they come everywhere.
+        Assert.All(Enum.GetValues<ApplyOutcome>(), outcome => Assert.Contains(seen, entry => entry.Item1 == outcome));
+        Assert.All(Enum.GetValues<CommandStatus>().Where(status => status < CommandStatus.NoAdminRemaining), status =>
+            Assert.Contains(seen, entry => entry.Item2 == status)
+        );
+        Assert.Contains(seen, entry => entry is { Item2: CommandStatus.Ok, Item3: true });
+    }
+
+    private static void RunWorkloadAndCompareWithModel(
+        RandomCommandWorkload workload,
+        ulong seed,
+        HashSet<(ApplyOutcome, CommandStatus, bool)> seen
+    )
+    {
+        var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+        var model = new ReferenceStateModel(RandomCommandWorkload.SmallStateLimits);
+        for (var step = 0; step < CommandsPerSeed; step++)
+        {
+            var envelope = workload.NextEnvelope();
+            var precheckStatus = envelope.SessionRequestId is { } request
+                ? state.Sessions.PrecheckRequest(request)
+                : CommandStatus.None;
+            var applied = state.Apply(workload.Encode(envelope));
+            var expected = model.Apply(envelope);
+
+            var context = $"seed {seed}, step {step}: {envelope}";
+            Assert.True(
+                expected == (applied.Outcome, applied.Result),
+                $"{context} gave {applied}, the model says {expected}"
+            );
+            Assert.True((model.Position, model.ClusterTimeMs) == (state.Position, state.ClusterTimeMs), context);
+            Assert.True(
+                precheckStatus == CommandStatus.None
+                    || applied.Outcome != ApplyOutcome.Applied
+                    || applied.Result.Status is CommandStatus.SessionNotFound or CommandStatus.FeatureLevelTooLow
+                    || applied.Result.Status == precheckStatus,
+                $"{context} should be refused as {precheckStatus} and gave {applied}"
+            );
+            CompareReads(state, model, workload, context);
+            if (envelope.Command.RequiredFeatureLevel > FeatureLevel.Initial || step % 16 == 0) // The others touch no topic, but for a message whose time is over.
+            {
+                var (actualTopics, expectedTopics) = (
+                    ReferenceTopicTableModel.FormatActualTopics(state.Topics),
+                    model.Topics.ToString()
+                );
+                Assert.True(
+                    actualTopics == expectedTopics,
+                    actualTopics == expectedTopics
+                        ? null
+                        : $"{context}:\n{actualTopics}the model says\n{expectedTopics}"
+                );
+            }
+
+            seen.Add((applied.Outcome, applied.Result.Status, applied.Result.IsReplayed));
+            workload.ObserveResult(applied.Result);
+        }
+    }
+
+    private static void CompareReads(
+        OrdoState state,
+        ReferenceStateModel model,
+        RandomCommandWorkload workload,
+        string context
+    )
+    {
+        var (name, key, session, number) = (
+            workload.NextSequenceName(),
+            workload.NextIdempotencyKey(),
+            workload.PickRecentSessionId(),
+            workload.PickRandomRequestNumber()
+        );
+        IdempotencyKeyInfo? foundKey = state.Sequences.TryGetIdempotencyKeyInfo(
+            name,
+            key,
+            state.ClusterTimeMs,
+            out var info
+        )
+            ? info
+            : null;
+        CommandResult? foundResponse = state.TryGetStoredSessionResult(session, number, out var response)
+            ? response
+            : null;
+        Assert.True(model.FindIdempotencyKey(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
+        Assert.True(
+            model.FindStoredSessionResult(session, number) == foundResponse,
+            $"{context}: answer {session}/{number} is {foundResponse}"
+        );
+
+        var expected = model
+            .Sequences.OrderBy(sequence => sequence.Key, StringComparer.Ordinal)
+            .Select(sequence => new SequenceState(
+                sequence.Key,
+                sequence.Value.StartId,
+                sequence.Value.IdIncrement,
+                (long)sequence.Value.LastId,
+                sequence.Value.IdempotencyKeyRetentionMs
+            ));
+        Assert.True(expected.SequenceEqual(state.Sequences.List("", 100)), context);
+    }
+}

@@ -1,0 +1,514 @@
+using System.Globalization;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>
+/// Topics as one would explain them: plain lists, everything counted afresh. The other half of <see cref="ReferenceStateModel"/>.
+/// </summary>
+internal sealed class ReferenceTopicTableModel(StateLimits limits)
+{
+    private readonly SortedDictionary<string, ModelTopic> _topics = new(StringComparer.Ordinal);
+
+    private long _quotaBytes = Quotas.Default.MaxTotalTopicBytes;
+
+    public int IdempotencyKeyCount => _topics.Values.Sum(topic => topic.ResponsesByIdempotencyKey.Count);
+
+    private long TotalSizeBytes => _topics.Values.Sum(topic => topic.SizeBytes);
+
+    /// <summary>All that readers see, as text.</summary>
+    public override string ToString() =>
+        string.Concat(
+            _topics.Select(entry =>
+                FormatTopic(
+                    entry.Key,
+                    entry.Value.Id,
+                    entry.Value.FirstOffset,
+                    entry.Value.LastOffset,
+                    entry.Value.SizeBytes,
+                    entry.Value.Retention,
+                    entry.Value.NextOffsetByConsumer,
+                    entry.Value.Messages,
+                    entry.Value.Checkpoints.Count > 0 ? entry.Value.Checkpoints[^1] : new ModelCheckpoint(0, 0, [])
+                )
+            )
+        );
+
+    /// <summary>The same of the real topics.</summary>
+    public static string FormatActualTopics(TopicTable topics) =>
+        string.Concat(
+            topics
+                .List("", 100)
+                .Select(description =>
+                {
+                    var messages = topics
+                        .ReadPage(description.Name, new TopicCursor(description.Id, description.FirstRetainedOffset))
+                        ?.Messages
+                        ?? [];
+                    var checkpoint = topics.FindCheckpoint(description.Name);
+                    Assert.Equal(description.CheckpointOffset, checkpoint?.LastCoveredOffset ?? 0);
+                    return FormatTopic(
+                        description.Name,
+                        description.Id,
+                        description.FirstRetainedOffset,
+                        description.LastOffset,
+                        description.SizeBytes,
+                        description.Retention,
+                        description.NextOffsetByConsumer,
+                        messages.Select(message => new ModelMessage(
+                            message.Offset,
+                            message.PublishedAtMs,
+                            0,
+                            message.ContentType,
+                            message.Data.ToArray()
+                        )
+                        {
+                            IsSkipped = message.IsSkippedByReplicas,
+                        }),
+                        new ModelCheckpoint(
+                            0,
+                            description.CheckpointOffset,
+                            [.. (checkpoint?.Parts ?? []).Select(part => part.ToArray())]
+                        )
+                    );
+                })
+        );
+
+    public void RemoveExpiredKeysAndMessages(long timeMs)
+    {
+        foreach (var topic in _topics.Values)
+        {
+            foreach (
+                var (key, _) in topic
+                    .ResponsesByIdempotencyKey.Where(stored =>
+                        stored.Value.Response.IdempotencyKeyExpiresAtMs <= timeMs
+                    )
+                    .ToList()
+            )
+            {
+                topic.ResponsesByIdempotencyKey.Remove(key);
+            }
+        }
+
+        for (var remaining = limits.MaxMessagesExpiredPerCommand; remaining > 0; remaining--)
+        {
+            _topics
+                .Values.Where(topic => topic.CanTrimFirstMessage && topic.IsMessageExpired(topic.Messages[0], timeMs))
+                .MinBy(topic => topic.Messages[0].ClusterTimeMs + topic.Retention.MaxAgeMs)
+                ?.Messages.RemoveAt(0);
+        }
+    }
+
+    public CommandResult Execute(Command command, long wallClockMs, CommandContext context, bool isKeyTableFull)
+    {
+        switch (command)
+        {
+            case PublishCommand publish:
+                return Publish(publish, wallClockMs, context, isKeyTableFull);
+            case SetQuotasCommand set:
+                _quotaBytes = set.Quotas.MaxTotalTopicBytes;
+                return CommandResult.FromStatus(CommandStatus.Ok);
+            case SetTopicCommand set:
+                return SetTopic(set, wallClockMs, context);
+            case RemoveTopicCommand remove:
+                return CommandResult.FromStatus(
+                    _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.NotFound
+                );
+            case SetConsumerOffsetCommand setOffset:
+                return ExecuteOnTopic(setOffset.TopicName, topic => SetConsumerOffset(topic, setOffset));
+            case SkipMessageCommand skip:
+                return ExecuteOnTopic(skip.TopicName, topic => topic.MarkMessageSkipped(skip.Offset));
+            case CheckpointPartCommand part:
+                return ExecuteOnTopic(part.TopicName, topic => AddCheckpointPart(topic, part, _quotaBytes));
+            default:
+                var seal = (SealCheckpointCommand)command;
+                return ExecuteOnTopic(seal.TopicName, topic => topic.SealCheckpoint(seal, context.ClusterTimeMs));
+        }
+    }
+
+    private static string FormatTopic(
+        string name,
+        ulong id,
+        long firstOffset,
+        long lastOffset,
+        long bytes,
+        TopicRetention retention,
+        IReadOnlyDictionary<string, long> consumers,
+        IEnumerable<ModelMessage> messages,
+        ModelCheckpoint checkpoint
+    ) =>
+        string.Create(
+            CultureInfo.InvariantCulture,
+            $"{name} {id} {firstOffset}..{lastOffset} {bytes} B {retention} readers {string.Join(' ', consumers)} "
+        )
+        + string.Join(
+            ' ',
+            messages.Select(message =>
+                $"{message.Offset}@{message.WallClockMs}:{message.ContentType}:{Convert.ToHexString(message.Data)}{(message.IsSkipped ? "!" : "")}"
+            )
+        )
+        + $" checkpoint {checkpoint.Offset} {string.Join('+', checkpoint.Parts.Select(Convert.ToHexString))}\n";
+
+    private static int GetVarIntLength(long value) => value < 0x80 ? 1 : 1 + GetVarIntLength(value >> 7);
+
+    private CommandResult ExecuteOnTopic(string name, Func<ModelTopic, CommandStatus> execute) =>
+        CommandResult.FromStatus(_topics.TryGetValue(name, out var topic) ? execute(topic) : CommandStatus.NotFound);
+
+    private CommandResult Publish(PublishCommand publish, long wallClockMs, CommandContext context, bool isKeyTableFull)
+    {
+        _topics.TryGetValue(publish.TopicName, out var topic);
+        if (
+            publish.IdempotencyKey is not null
+            && topic is not null
+            && topic.ResponsesByIdempotencyKey.TryGetValue(publish.IdempotencyKey, out var stored)
+        )
+        {
+            return stored.Request.HasSameEncodedBodyAs(publish)
+                ? stored.Response with
+                {
+                    IsReplayedByIdempotencyKey = true,
+                }
+                : new CommandResult
+                {
+                    Status = CommandStatus.IdempotencyKeyReused,
+                    IdempotencyKeyExpiresAtMs = stored.Response.IdempotencyKeyExpiresAtMs,
+                };
+        }
+
+        if (topic is null && !publish.CreateIfMissing)
+        {
+            return CommandResult.FromStatus(CommandStatus.NotFound);
+        }
+
+        if (publish.IdempotencyKey is not null && isKeyTableFull)
+        {
+            return CommandResult.FromStatus(CommandStatus.KeyQuotaExceeded);
+        }
+
+        if (topic is null && _topics.Count >= limits.MaxTopics)
+        {
+            return CommandResult.FromStatus(CommandStatus.TopicQuotaExceeded);
+        }
+
+        var bytesBefore = TotalSizeBytes;
+        if (!TryTrimMessagesToFitQuota(topic, publish, _quotaBytes, context.ClusterTimeMs))
+        {
+            return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
+        }
+
+        topic ??= _topics[publish.TopicName] = new ModelTopic
+        {
+            Id = TopicIds.Create(context.LogPosition, wallClockMs),
+        };
+        var response = new CommandResult
+        {
+            Status = CommandStatus.Ok,
+            FirstIdOrOffset = topic.LastOffset + 1,
+            LastIdOrOffset = topic.LastOffset + publish.Messages.Count,
+            SequenceStep = 1,
+            IdempotencyKeyExpiresAtMs = publish.IdempotencyKey is null
+                ? 0
+                : context.ClusterTimeMs + (7 * StateMachineDriver.DayMs),
+        };
+        topic.Messages.AddRange(
+            publish.Messages.Select(message => new ModelMessage(
+                ++topic.LastOffset,
+                wallClockMs,
+                context.ClusterTimeMs,
+                message.ContentType,
+                message.Data.ToArray()
+            ))
+        );
+        topic.TrimMessages(context.ClusterTimeMs);
+        Assert.True(TotalSizeBytes <= Math.Max(_quotaBytes, bytesBefore), "Messages grew beyond the quota.");
+        if (publish.IdempotencyKey is not null)
+        {
+            topic.ResponsesByIdempotencyKey[publish.IdempotencyKey] = (publish, response);
+        }
+
+        return response;
+    }
+
+    /// <summary>The longest that the messages can be must fit, without what the limits let go for them.</summary>
+    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, PublishCommand publish, long quotaBytes, long timeMs)
+    {
+        var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 2);
+        var trimCount = topic?.CountMessagesToTrim(publish.Messages.Count, bytes, timeMs) ?? 0;
+        if (topic?.Checkpoints.Count > 0)
+        {
+            topic.Messages.RemoveRange(0, trimCount);
+            trimCount = 0;
+        }
+
+        return TryTrimMessagesToFitQuota(
+            topic,
+            bytes
+                + (32 * publish.Messages.Count)
+                - (topic?.Messages.Take(trimCount).Sum(message => message.SizeBytes) ?? 0),
+            quotaBytes
+        );
+    }
+
+    private bool TryTrimMessagesToFitQuota(ModelTopic? topic, long bytes, long quotaBytes)
+    {
+        foreach (var candidate in _topics.Values.OrderBy(candidate => candidate != topic))
+        {
+            while (
+                bytes > 0
+                && TotalSizeBytes + bytes > quotaBytes
+                && candidate.CanTrimFirstMessage
+                && candidate.Checkpoints.Count > 0
+            )
+            {
+                candidate.Messages.RemoveAt(0);
+            }
+        }
+
+        return bytes <= 0 || TotalSizeBytes + bytes <= quotaBytes;
+    }
+
+    private CommandResult SetTopic(SetTopicCommand set, long wallClockMs, CommandContext context)
+    {
+        if (!_topics.TryGetValue(set.TopicName, out var topic))
+        {
+            if (set.IsUpdate || _topics.Count >= limits.MaxTopics)
+            {
+                return CommandResult.FromStatus(
+                    set.IsUpdate ? CommandStatus.NotFound : CommandStatus.TopicQuotaExceeded
+                );
+            }
+
+            _topics[set.TopicName] = new ModelTopic
+            {
+                Id = TopicIds.Create(context.LogPosition, wallClockMs),
+                Retention = set.Retention,
+            };
+            return CommandResult.FromStatus(CommandStatus.Ok);
+        }
+
+        if (set.IsUpdate)
+        {
+            topic.Retention = set.Retention;
+            topic.TrimMessages(context.ClusterTimeMs);
+        }
+
+        return new CommandResult
+        {
+            Status = topic.Retention == set.Retention ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
+            AlreadyExisted = true,
+        };
+    }
+
+    private CommandStatus SetConsumerOffset(ModelTopic topic, SetConsumerOffsetCommand setOffset)
+    {
+        if (setOffset.NextOffset > topic.LastOffset + 1)
+        {
+            return CommandStatus.MessageNotFound;
+        }
+
+        var currentOffset = topic.NextOffsetByConsumer.GetValueOrDefault(setOffset.ConsumerName);
+        if (setOffset.NextOffset == 0)
+        {
+            return topic.NextOffsetByConsumer.Remove(setOffset.ConsumerName)
+                ? CommandStatus.Ok
+                : CommandStatus.MessageNotFound;
+        }
+
+        if (currentOffset == 0 && _topics.Values.Sum(other => other.NextOffsetByConsumer.Count) >= limits.MaxTopics)
+        {
+            return CommandStatus.ConsumerQuotaExceeded;
+        }
+
+        topic.NextOffsetByConsumer[setOffset.ConsumerName] = setOffset.AllowRewind
+            ? setOffset.NextOffset
+            : Math.Max(currentOffset, setOffset.NextOffset);
+        return CommandStatus.Ok;
+    }
+
+    private CommandStatus AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part, long quotaBytes)
+    {
+        var isFirstPart = part.PartIndex == 0;
+        if (
+            !isFirstPart
+            && (
+                topic.PendingCheckpoint?.UploadId != part.UploadId
+                || topic.PendingCheckpoint.Parts.Count != part.PartIndex
+            )
+        )
+        {
+            return CommandStatus.CheckpointIncomplete;
+        }
+
+        var bytes = part.Data.Length + 21 - (isFirstPart ? topic.PendingCheckpoint?.SizeBytes ?? 0 : 0);
+        if (
+            !TryTrimMessagesToFitQuota(topic, bytes, quotaBytes)
+            && !TryTrimMessagesToFitQuota(topic, bytes, quotaBytes + (quotaBytes / 4))
+        )
+        {
+            return CommandStatus.MessageQuotaExceeded;
+        }
+
+        topic.PendingCheckpoint = isFirstPart ? new ModelCheckpoint(part.UploadId, 0, []) : topic.PendingCheckpoint;
+        topic.PendingCheckpoint!.Parts.Add(part.Data.ToArray());
+        return CommandStatus.Ok;
+    }
+
+    private sealed class ModelTopic
+    {
+        public required ulong Id { get; init; }
+
+        public TopicRetention Retention { get; set; }
+
+        public long LastOffset { get; set; }
+
+        public List<ModelMessage> Messages { get; } = [];
+
+        public SortedDictionary<string, long> NextOffsetByConsumer { get; } = new(StringComparer.Ordinal);
+
+        public List<ModelCheckpoint> Checkpoints { get; } = [];
+
+        public ModelCheckpoint? PendingCheckpoint { get; set; }
+
+        public Dictionary<string, (PublishCommand Request, CommandResult Response)> ResponsesByIdempotencyKey { get; } =
+        [];
+
+        public long FirstOffset => Messages.Count > 0 ? Messages[0].Offset : LastOffset + 1;
+
+        public long SizeBytes =>
+            Messages.Sum(item => item.SizeBytes)
+            + Checkpoints.Sum(item => item.SizeBytes)
+            + (PendingCheckpoint?.SizeBytes ?? 0);
+
+        public bool CanTrimFirstMessage => Messages.Count > 0 && CanTrimMessage(Messages[0]);
+
+        public bool IsMessageExpired(ModelMessage message, long timeMs) =>
+            Retention.MaxAgeMs > 0 && message.ClusterTimeMs + Retention.MaxAgeMs <= timeMs;
+
+        public void TrimMessages(long timeMs) => Messages.RemoveRange(0, CountMessagesToTrim(0, 0, timeMs));
+
+        /// <summary>How many go when so much is added.</summary>
+        public int CountMessagesToTrim(int addedCount, long addedBytes, long timeMs)
+        {
+            var trimCount = 0;
+            while (
+                trimCount < Messages.Count
+                && CanTrimMessage(Messages[trimCount])
+                && (
+                    ExceedsRetention(trimCount, addedCount, addedBytes) || IsMessageExpired(Messages[trimCount], timeMs)
+                )
+            )
+            {
+                trimCount++;
+            }
+
+            return trimCount;
+        }
+
+        public CommandStatus MarkMessageSkipped(long offset)
+        {
+            if (Messages.Find(candidate => candidate.Offset == offset) is not { } message)
+            {
+                return CommandStatus.MessageNotFound;
+            }
+
+            if (Checkpoints.Count > 0 && offset <= Checkpoints[^1].Offset && !message.IsSkipped)
+            {
+                return CommandStatus.CheckpointOutdated;
+            }
+
+            message.IsSkipped = true;
+            return CommandStatus.Ok;
+        }
+
+        public CommandStatus SealCheckpoint(SealCheckpointCommand seal, long timeMs)
+        {
+            if (
+                PendingCheckpoint is null
+                || PendingCheckpoint.UploadId != seal.UploadId
+                || PendingCheckpoint.Parts.Count != seal.PartCount
+            )
+            {
+                return CommandStatus.CheckpointIncomplete;
+            }
+
+            if (seal.LastCoveredOffset > LastOffset)
+            {
+                return CommandStatus.MessageNotFound;
+            }
+
+            if (Checkpoints.Count > 0 && seal.LastCoveredOffset <= Checkpoints[^1].Offset)
+            {
+                PendingCheckpoint = null;
+                return seal.LastCoveredOffset == Checkpoints[^1].Offset
+                    ? CommandStatus.Ok
+                    : CommandStatus.CheckpointOutdated;
+            }
+
+            if (seal.LastCoveredOffset + 1 < FirstOffset)
+            {
+                return CommandStatus.MessageNotFound;
+            }
+
+            Checkpoints.Add(PendingCheckpoint with { Offset = seal.LastCoveredOffset });
+            PendingCheckpoint = null;
+            Checkpoints.RemoveRange(0, Math.Max(0, Checkpoints.Count - 2));
+            TrimMessages(timeMs);
+            return CommandStatus.Ok;
+        }
+
+        private bool CanTrimMessage(ModelMessage message) =>
+            Checkpoints.Count == 0 ? !Retention.RequireCheckpoint : message.Offset <= Checkpoints[0].Offset;
+
+        private bool ExceedsRetention(int trimCount, int addedCount, long addedBytes)
+        {
+            var remaining = Messages.Count - trimCount + addedCount;
+            return remaining > 1
+                && (
+                    (Retention.MaxMessages > 0 && remaining > Retention.MaxMessages)
+                    || (
+                        Retention.MaxBytes > 0
+                        && Messages.Skip(trimCount).Sum(message => message.SizeBytes) + addedBytes > Retention.MaxBytes
+                    )
+                );
+        }
+    }
+
+    private sealed record ModelMessage(
+        long Offset,
+        long WallClockMs,
+        long ClusterTimeMs,
+        string ContentType,
+        byte[] Data
+    )
+    {
+        public bool IsSkipped { get; set; }
+
+        public long SizeBytes { get; } =
+            1
+            + GetVarIntLength(Offset)
+            + GetVarIntLength(WallClockMs)
+            + GetVarIntLength(ClusterTimeMs)
+            + 2
+            + ContentType.Length
+            + Data.Length;
+    }
+
+    private sealed record ModelCheckpoint(ulong UploadId, long Offset, List<byte[]> Parts)
+    {
+        public long SizeBytes => Parts.Sum(part => part.Length + 21);
+    }
+}
+
+internal static class CommandExtensions
+{
+    /// <summary>Whether two commands ask for the same. Their records cannot tell, since some hold lists.</summary>
+    public static bool HasSameEncodedBodyAs(this Command command, Command other) =>
+        EncodeBody(command).AsSpan().SequenceEqual(EncodeBody(other));
+
+    private static byte[] EncodeBody(Command command)
+    {
+        var writer = new ByteWriter();
+        command.WriteTo(writer);
+        return writer.ToArray();
+    }
+}

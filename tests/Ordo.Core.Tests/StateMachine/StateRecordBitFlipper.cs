@@ -1,0 +1,189 @@
+using System.Reflection;
+using System.Runtime.InteropServices;
+
+namespace Ordo.StateMachine.Tests;
+
+/// <summary>
+/// Finds every record that a state holds in memory, by walking all objects that can be reached from it: so a feature
+/// that comes later is covered without a word here. Each can have one bit flipped, as broken memory does.
+/// </summary>
+internal static class StateRecordBitFlipper
+{
+    private const BindingFlags InstanceFieldBindingFlags =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <summary>What flips a bit, chosen by a number, in each record found; with the record's type.</summary>
+    public static List<(Type Type, Action<int> FlipBit)> FindFlippableRecords(OrdoState state)
+    {
+        var found = new List<(Type, Action<int>)>();
+        WalkObjectGraph(state, new HashSet<object>(ReferenceEqualityComparer.Instance), found);
+        return found;
+    }
+
+    private static void WalkObjectGraph(object owner, HashSet<object> seen, List<(Type, Action<int>)> found)
+    {
+        if (owner is Topic topic && !seen.Contains(topic))
+        {
+            found.AddRange(FindFlippableRecordsInTopic(topic));
+        }
+        else if (owner is Period period && !seen.Contains(period))
+        {
+            found.AddRange(FindFlippableRecordsInLog(period.IssuedNumbers));
+        }
+
+        if (owner is string or Delegate or Type or StateLimits || !seen.Add(owner))
+        {
+            return;
+        }
+
+        if (owner is Array array)
+        {
+            for (var i = 0; i < array.Length; i++)
+            {
+                var index = i;
+                VisitValue(array.GetValue(index), value => array.SetValue(value, index), seen, found);
+            }
+
+            return;
+        }
+
+        foreach (var field in GetAllInstanceFields(owner.GetType()))
+        {
+            VisitValue(field.GetValue(owner), value => field.SetValue(owner, value), seen, found);
+        }
+    }
+
+    private static void VisitValue(
+        object? value,
+        Action<object> setValue,
+        HashSet<object> seen,
+        List<(Type, Action<int>)> found
+    )
+    {
+        switch (value)
+        {
+            case null:
+            case LastAppliedCommandRow { Member.IsNone: true }
+            or VoidedNumberRow { RegisterName: null }
+            or NumberFormatRow { RegisterName: null }: // Room in a list.
+                break;
+            case IStateRecord record:
+                found.Add((record.GetType(), bit => setValue(FlipBitInField(record, bit))));
+                break;
+            case IdempotencyRecord { Bytes: { } bytes } when seen.Add(bytes):
+                found.Add((typeof(IdempotencyRecord), bit => FlipBit(bytes, bit)));
+                break;
+            case StoredResponse { Bytes: { } bytes } when seen.Add(bytes):
+                found.Add((typeof(StoredResponse), bit => FlipBit(bytes, bit)));
+                break;
+            case IdempotencyRecord or StoredResponse:
+                break;
+            default:
+                if (!value.GetType().IsPrimitive)
+                {
+                    WalkObjectGraph(value, seen, found);
+                }
+
+                break;
+        }
+    }
+
+    /// <summary>
+    /// What a topic holds besides its row and its keys: it is kept as bytes and numbers, whose types tell nothing.
+    /// </summary>
+    private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInTopic(Topic topic)
+    {
+        foreach (var message in FindFlippableRecordsInLog(topic.Messages))
+        {
+            yield return message;
+        }
+
+        foreach (var (name, consumer) in topic.Consumers)
+        {
+            yield return (topic.Consumers.GetType(), bit =>
+                topic.Consumers[name] = consumer with { NextOffset = consumer.NextOffset ^ (1L << (bit % 64)) }
+            );
+        }
+
+        foreach (var offset in topic.SkippedOffsets)
+        {
+            yield return (topic.SkippedOffsets.GetType(), bit =>
+                _ = topic.SkippedOffsets.Remove(offset) && topic.SkippedOffsets.Add(offset ^ (1L << (bit % 64)))
+            );
+        }
+
+        foreach (
+            var part in topic
+                .Checkpoints.Append(topic.UploadingCheckpoint)
+                .OfType<Checkpoint>()
+                .SelectMany(checkpoint => checkpoint.PartRecords)
+        )
+        {
+            yield return (typeof(Checkpoint), bit => FlipBit(part, bit));
+        }
+
+        foreach (var (index, sealedCheckpoint) in topic.Checkpoints.Index())
+        {
+            yield return (typeof(Checkpoint), bit =>
+                topic.Checkpoints[index] = sealedCheckpoint with
+                {
+                    LastCoveredOffset = sealedCheckpoint.LastCoveredOffset ^ (1L << (bit % 63)),
+                }
+            );
+        }
+    }
+
+    private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInLog(RecordLog log)
+    {
+        for (var offset = log.FirstOffset; offset < log.NextOffset; offset++)
+        {
+            Assert.True(MemoryMarshal.TryGetArray(log[offset], out var record));
+            yield return (typeof(RecordLog), bit => FlipBit(record, bit));
+        }
+    }
+
+    private static void FlipBit(ArraySegment<byte> bytes, int bit) =>
+        bytes[bit / 8 % bytes.Count] ^= (byte)(1 << (bit % 8));
+
+    private static object FlipBitInField(object record, int bit)
+    {
+        var fields = GetAllInstanceFields(record.GetType()).ToArray();
+        var field = fields[bit / 64 % fields.Length];
+        field.SetValue(record, FlipBitInValue(field.GetValue(record)!, bit % 64));
+        return record;
+    }
+
+    private static object FlipBitInValue(object value, int bit) =>
+        value switch
+        {
+            byte number => (byte)(number ^ (1 << (bit % 8))),
+            TopicRetention retention => FlipBitInField(retention, bit * 7),
+            bool flag => !flag,
+            long number => number ^ (1L << bit),
+            ulong number => number ^ (1UL << bit),
+            Primitives.MemberId member => new Primitives.MemberId(member.Value ^ (1 << (bit % 32))),
+            string text => string.Create(text.Length, text, (span, source) =>
+            {
+                source.CopyTo(span);
+                span[bit / 7 % span.Length] ^= (char)(1 << (bit % 7));
+            }),
+            DateOnly day => DateOnly.FromDayNumber(day.DayNumber ^ (1 << (bit % 20))),
+            PeriodRule rule => rule with { YearStartMonthDay = rule.YearStartMonthDay ^ (1 << (bit % 20)) },
+            _ => throw new InvalidOperationException(
+                $"A record has a field of type {value.GetType()}, which this test must learn to flip."
+            ),
+        };
+
+    public static IEnumerable<FieldInfo> GetAllInstanceFields(Type type)
+    {
+        for (var declaring = type; declaring is not null; declaring = declaring.BaseType)
+        {
+            foreach (
+                var field in declaring.GetFields(InstanceFieldBindingFlags).Where(field => !field.FieldType.IsPointer)
+            )
+            {
+                yield return field;
+            }
+        }
+    }
+}

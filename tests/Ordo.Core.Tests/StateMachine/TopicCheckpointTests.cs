@@ -1,0 +1,222 @@
+using System.Text;
+
+namespace Ordo.StateMachine.Tests;
+
+public sealed class TopicCheckpointTests
+{
+    private const int MessageHeaderSlackBytes = 23; // The quota check assumes the longest header. This makes up the difference.
+
+    private readonly TopicDriver _topicDriver = new();
+
+    [Fact]
+    public void Checkpoint_is_visible_only_after_it_is_sealed()
+    {
+        _topicDriver.Publish("a", "b");
+        _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "one"));
+        _topicDriver.Apply(CreateCheckpointPartCommand(7, 1, "two"));
+        Assert.Null(_topicDriver.State.Topics.FindCheckpoint("t"));
+
+        Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, partCount: 2, offset: 2));
+        Assert.Equal((2, "one+two"), GetLatestCheckpoint());
+        Assert.Equal(
+            (2, "one+two"),
+            GetLatestCheckpoint(SnapshotHelpers.LoadStateFromSnapshot(_topicDriver.State.ToSnapshotBytes()))
+        );
+    }
+
+    [Fact]
+    public void Incomplete_or_superseded_upload_is_rejected()
+    {
+        _topicDriver.Publish("a");
+        Assert.Equal(
+            CommandStatus.CheckpointIncomplete,
+            _topicDriver.ApplyExpectingNoChange(CreateCheckpointPartCommand(7, 1, "two"))
+        );
+        _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "one"));
+        Assert.Equal(
+            CommandStatus.CheckpointIncomplete,
+            _topicDriver.ApplyExpectingNoChange(CreateCheckpointPartCommand(7, 2, "three"))
+        );
+        Assert.Equal(
+            CommandStatus.CheckpointIncomplete,
+            _topicDriver.ApplyExpectingNoChange(new SealCheckpointCommand("t", 7, 2, 1))
+        );
+        _topicDriver.Apply(CreateCheckpointPartCommand(8, 0, "one"));
+        Assert.Equal(
+            CommandStatus.CheckpointIncomplete,
+            _topicDriver.ApplyExpectingNoChange(CreateCheckpointPartCommand(7, 1, "two"))
+        );
+        Assert.Equal(
+            CommandStatus.CheckpointIncomplete,
+            _topicDriver.ApplyExpectingNoChange(new SealCheckpointCommand("t", 7, 1, 1))
+        );
+        Assert.Equal(CommandStatus.Ok, SealCheckpoint(8, partCount: 1, offset: 1));
+        Assert.Equal(
+            CommandStatus.NotFound,
+            _topicDriver.ApplyExpectingNoChange(new SealCheckpointCommand("u", 8, 1, 1))
+        );
+    }
+
+    [Fact]
+    public void Checkpoint_offset_must_exist_and_must_not_decrease()
+    {
+        _topicDriver.Publish("a", "b", "c");
+        Assert.Equal(CommandStatus.MessageNotFound, _topicDriver.SaveCheckpoint(4));
+        Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2));
+        var bytes = _topicDriver.TopicDescription.SizeBytes;
+        Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2)); // Sent again by somebody who did not see the answer.
+        Assert.Equal(CommandStatus.CheckpointOutdated, _topicDriver.SaveCheckpoint(1));
+        Assert.Equal(bytes, _topicDriver.TopicDescription.SizeBytes);
+        Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(3));
+    }
+
+    [Fact]
+    public void Rejects_a_checkpoint_that_leaves_a_gap_before_the_first_message()
+    {
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
+        _topicDriver.Publish("a", "b", "c", "d");
+        Assert.Equal(CommandStatus.MessageNotFound, _topicDriver.SaveCheckpoint(1));
+        Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2));
+        Assert.Equal(
+            (TopicPageKind.OffsetOutOfRange, 3),
+            (_topicDriver.ReadPage(1)!.Kind, _topicDriver.ReadPage(1)!.NextCursor.NextOffset)
+        );
+    }
+
+    [Fact]
+    public void Retention_keeps_messages_after_the_older_of_the_last_two_checkpoints()
+    {
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 1, MaxAgeMs: 1000));
+        _topicDriver.Publish("a");
+        _topicDriver.SaveCheckpoint(1);
+        _topicDriver.Publish("b", "c");
+        _topicDriver.Publish("d");
+        Assert.Equal("2b 3c 4d", _topicDriver.FormatRetainedMessages());
+        _topicDriver.SaveCheckpoint(3);
+        _topicDriver.StateMachineDriver.ClusterTimeMs += 5000;
+        _topicDriver.StateMachineDriver.NextIds();
+        Assert.Equal("2b 3c 4d", _topicDriver.FormatRetainedMessages());
+
+        _topicDriver.SaveCheckpoint(4, "new");
+        Assert.Equal("4d", _topicDriver.FormatRetainedMessages());
+        Assert.Equal((4, "new"), GetLatestCheckpoint());
+        Assert.Equal(
+            (4, 4),
+            (_topicDriver.ReadPage(2)!.CheckpointOffset, _topicDriver.ReadPage(2)!.NextCursor.NextOffset - 1)
+        );
+    }
+
+    [Fact]
+    public void Nothing_is_trimmed_without_retention_or_quota_pressure()
+    {
+        _topicDriver.Publish("a", "b");
+        _topicDriver.SaveCheckpoint(1);
+        _topicDriver.SaveCheckpoint(2);
+        Assert.Equal("1a 2b", _topicDriver.FormatRetainedMessages());
+    }
+
+    [Fact]
+    public void Full_quota_rejects_writes_without_dropping_retained_messages()
+    {
+        _topicDriver.Publish("a", "b");
+        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 28;
+        Assert.Equal(
+            CommandStatus.MessageQuotaExceeded,
+            _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
+        );
+        Assert.Equal(
+            CommandStatus.MessageQuotaExceeded,
+            _topicDriver.ApplyExpectingNoChange(new PublishCommand("u", [new MessageContent(default)]))
+        );
+        Assert.Equal(
+            CommandStatus.MessageQuotaExceeded,
+            _topicDriver.ApplyExpectingNoChange(CreateCheckpointPartCommand(7, 0, "a part that is far too long"))
+        );
+
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
+        Assert.Equal(
+            CommandStatus.MessageQuotaExceeded,
+            _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(new byte[100])]))
+        );
+        Assert.Equal("1a 2b", _topicDriver.FormatRetainedMessages());
+        Assert.Equal((3, 3), (_topicDriver.Publish("c").LastIdOrOffset, _topicDriver.TopicDescription.LastOffset));
+        Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
+    }
+
+    [Fact]
+    public void Checkpoint_is_accepted_at_full_quota_and_frees_space()
+    {
+        _topicDriver.Publish("a", "b", "c");
+        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 20;
+        Assert.Equal(
+            CommandStatus.MessageQuotaExceeded,
+            _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
+        );
+        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "all")).Status);
+        Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, partCount: 1, offset: 3));
+        Assert.Equal(4, _topicDriver.Publish("d").LastIdOrOffset);
+    }
+
+    [Fact]
+    public void Quota_pressure_trims_only_as_many_checkpointed_messages_as_needed()
+    {
+        _topicDriver.PublishTo("s", key: null, "x");
+        _topicDriver.Publish("a", "b", "c", "d");
+        _topicDriver.SaveCheckpoint(3);
+        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
+        _topicDriver.PublishTo("u", key: null, "y");
+        Assert.Equal(
+            ("2b 3c 4d", "1x", "1y"),
+            (
+                _topicDriver.FormatRetainedMessages(),
+                _topicDriver.FormatRetainedMessages("s"),
+                _topicDriver.FormatRetainedMessages("u")
+            )
+        );
+        _topicDriver.Publish("e");
+        Assert.Equal("3c 4d 5e", _topicDriver.FormatRetainedMessages());
+        Assert.Equal(CommandStatus.MessageQuotaExceeded, _topicDriver.Publish(new string('f', 20)).Status);
+        Assert.Equal("4d 5e", _topicDriver.FormatRetainedMessages());
+    }
+
+    [Fact]
+    public void Message_trimmed_by_retention_is_not_counted_twice_as_freed_space()
+    {
+        _topicDriver.SetRetention(new TopicRetention(MaxMessages: 4));
+        _topicDriver.Publish("a", "b", "c", "d");
+        _topicDriver.SaveCheckpoint(4);
+        var quota = _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + MessageHeaderSlackBytes;
+        _topicDriver.Publish(new string('e', 10));
+        Assert.Equal("3c 4d 5eeeeeeeeee", _topicDriver.FormatRetainedMessages());
+        Assert.InRange(_topicDriver.State.Topics.TotalSizeBytes, 1, quota);
+    }
+
+    [Fact]
+    public void New_upload_replaces_the_pending_upload_only_if_it_fits()
+    {
+        _topicDriver.Publish("a");
+        _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "one"));
+        _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes;
+        Assert.Equal(
+            CommandStatus.MessageQuotaExceeded,
+            _topicDriver.ApplyExpectingNoChange(CreateCheckpointPartCommand(8, 0, new string('4', 40)))
+        );
+        Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(8, 0, "two")).Status);
+        Assert.Equal(CommandStatus.Ok, SealCheckpoint(8, partCount: 1, offset: 1));
+    }
+
+    private static CheckpointPartCommand CreateCheckpointPartCommand(ulong uploadId, int partIndex, string content) =>
+        new("t", uploadId, partIndex, Encoding.ASCII.GetBytes(content));
+
+    private CommandStatus SealCheckpoint(ulong uploadId, int partCount, long offset) =>
+        _topicDriver.Apply(new SealCheckpointCommand("t", uploadId, partCount, offset)).Status;
+
+    private (long Offset, string Parts) GetLatestCheckpoint(OrdoState? state = null)
+    {
+        var checkpoint = (state ?? _topicDriver.State).Topics.FindCheckpoint("t")!;
+        return (
+            checkpoint.LastCoveredOffset,
+            string.Join('+', checkpoint.Parts.Select(part => Encoding.ASCII.GetString(part.Span)))
+        );
+    }
+}

@@ -1,0 +1,100 @@
+using Ordo.Primitives;
+
+namespace Ordo.Storage.Tests;
+
+/// <summary>A small log of a test member: opening, records that can be told apart, and where their bytes are.</summary>
+internal static class WalTestHelpers
+{
+    public static readonly StorageIdentity SampleStorageIdentity = new(
+        new Guid("0f1e2d3c-4b5a-6978-8796-a5b4c3d2e1f0"),
+        new MemberId(2)
+    );
+
+    public static readonly WalOptions SmallWalOptions = new()
+    {
+        SegmentBytes = 4096,
+        MaxPayloadBytes = 2048,
+        DiskFullReserveBytes = 256,
+    };
+
+    public static WriteAheadLog OpenLog(IDisk disk, WalOptions? options = null, StorageIdentity? identity = null) =>
+        OpenLog(disk, out _, options, identity);
+
+    public static WriteAheadLog OpenLog(
+        IDisk disk,
+        out List<RecoveredRecord> recovered,
+        WalOptions? options = null,
+        StorageIdentity? identity = null
+    )
+    {
+        var records = recovered = [];
+        return WriteAheadLog.Open(
+            disk,
+            identity ?? SampleStorageIdentity,
+            options ?? SmallWalOptions,
+            (number, generation, payload) => records.Add(new RecoveredRecord(number, generation, payload.ToArray()))
+        );
+    }
+
+    public static List<RecoveredRecord> RecoverRecords(IDisk disk, WalOptions? options = null)
+    {
+        using var log = OpenLog(disk, out var recovered, options);
+        return recovered;
+    }
+
+    public static WalPosition WriteAndFlushRecord(WriteAheadLog log, ReadOnlySpan<byte> payload)
+    {
+        var position = log.Write(payload);
+        log.Flush();
+        return position;
+    }
+
+    /// <summary>A payload that only this record has, and whose every byte counts.</summary>
+    public static byte[] CreatePayload(ulong number, int length = 40)
+    {
+        var random = new SeededRandom(number);
+        var bytes = new byte[length];
+        var bits = 0UL;
+        for (var i = 0; i < length; i++)
+        {
+            bytes[i] = (byte)(i % 8 == 0 ? bits = random.NextUInt64() : bits >>= 8);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>A log of that many records, each as <see cref="CreatePayload"/> makes it.</summary>
+    public static MemoryDisk CreateDiskWithRecords(int records, int payloadBytes = 40, WalOptions? options = null)
+    {
+        var disk = new MemoryDisk();
+        using var log = OpenLog(disk, options);
+        for (var number = 1; number <= records; number++)
+        {
+            WriteAndFlushRecord(log, CreatePayload((ulong)number, payloadBytes));
+        }
+
+        return disk;
+    }
+
+    public static List<ScannedRecord> ListRecords(IDisk disk) => [.. LogInspector.Read(disk).OfType<ScannedRecord>()];
+
+    public static void AssertRecoveredRecordRange(
+        IEnumerable<RecoveredRecord> recovered,
+        ulong first,
+        ulong last,
+        int payloadBytes = 40
+    )
+    {
+        var expected = first;
+        foreach (var record in recovered)
+        {
+            Assert.Equal(expected, record.RecordNumber);
+            Assert.Equal(CreatePayload(expected, payloadBytes), record.Payload);
+            expected++;
+        }
+
+        Assert.Equal(last + 1, expected);
+    }
+}
+
+internal sealed record RecoveredRecord(ulong RecordNumber, ulong SegmentGeneration, byte[] Payload);

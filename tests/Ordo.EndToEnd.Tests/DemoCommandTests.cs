@@ -1,0 +1,87 @@
+using System.Text.Json;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary><c>ordo demo</c>: a leader is killed, and no id is lost.</summary>
+public sealed class DemoCommandTests
+{
+    private static readonly string[] ShortRunArguments = ["demo", "--kills", "1", "--seconds", "0.2"];
+
+    [Fact]
+    public async Task Prints_plain_lines_without_a_terminal()
+    {
+        var lines = (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), ShortRunArguments)).AssertSuccess();
+        Assert.Equal(5, lines.Count);
+        Assert.EndsWith("3 members run, and 12 callers take ids", lines[0], StringComparison.Ordinal);
+        Assert.Matches(@"s  member \d, the leader, was killed \(SIGKILL\)$", lines[1]);
+        Assert.Matches(@"s  next id after \d+ ms; longest wait of a caller \d+ ms; member \d leads$", lines[2]);
+        Assert.Matches(@"s  member \d was started again and is ready after \d+ ms$", lines[3]);
+        Assert.Matches(
+            @"^\d+ ids given, none lost, none doubled; gaps of \d+ ms, longest wait of a caller \d+ ms$",
+            lines[4]
+        );
+    }
+
+    [Fact]
+    public async Task Reports_results_as_JSON()
+    {
+        var report = JsonDocument
+            .Parse(
+                Assert.Single(
+                    (
+                        await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), [.. ShortRunArguments, "--json"])
+                    ).AssertSuccess()
+                )
+            )
+            .RootElement;
+        var kill = Assert.Single(report.GetProperty("kills").EnumerateArray());
+        Assert.NotEqual(kill.GetProperty("member").GetInt32(), kill.GetProperty("leader").GetInt32());
+        Assert.True(kill.GetProperty("longestWaitMs").GetDouble() > 0);
+        Assert.True(kill.GetProperty("failoverMs").GetDouble() > 0 && kill.GetProperty("recoveryMs").GetDouble() > 0);
+        Assert.True(report.GetProperty("ids").GetInt32() > 12);
+        Assert.Equal(JsonValueKind.Null, report.GetProperty("violation").ValueKind);
+    }
+
+    [Fact]
+    public async Task Interrupt_stops_the_members_and_prints_a_summary()
+    {
+        await using var demo = TestChildProcess.StartOrdo(Path.GetTempPath(), "demo", "--seconds", "60");
+        await demo.WaitForOutputLineAsync(line => line.EndsWith("callers take ids", StringComparison.Ordinal));
+        var members = UnixProcess.GetChildProcessIds(demo.ProcessId);
+        Assert.Equal(3, members.Count);
+        Assert.Equal(0, await demo.TerminateAndWaitAsync());
+        Assert.EndsWith("none lost, none doubled; nobody was killed", demo.OutputLines[^1], StringComparison.Ordinal);
+        Assert.All(members, member => Assert.True(UnixProcess.HasExited(member)));
+    }
+
+    [Fact]
+    public async Task Renders_a_table_in_an_80_column_terminal()
+    {
+        Prerequisite.RequirePrograms("script");
+        var commandLine =
+            $"stty cols 80 rows 24; exec {Repository.OrdoExecutablePath} {string.Join(' ', ShortRunArguments)}";
+        var screen = string.Join(
+            '\n',
+            (
+                await TestChildProcess.RunAsync(
+                    Path.GetTempPath(),
+                    "/usr/bin/script",
+                    ["-qec", commandLine, "/dev/null"]
+                )
+            ).AssertSuccess()
+        );
+        Assert.Contains("│ member │", screen, StringComparison.Ordinal);
+        Assert.Contains("killed", screen, StringComparison.Ordinal);
+        Assert.Contains("none lost, none doubled", screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--kills must be 0 to 1000, not 'many'", "demo", "--kills", "many")]
+    [InlineData("--seconds must be 0.1 to 600 seconds, not '0'", "demo", "--seconds", "0")]
+    public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>
+        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
+            2,
+            "ordo: ",
+            expectedError
+        );
+}

@@ -1,0 +1,111 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Ordo.EndToEnd.Tests.Clusters;
+using YamlDotNet.Serialization;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>
+/// No container runs in these tests. What <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c> say is told to the
+/// program, and asked of it.
+/// </summary>
+public sealed class DockerAndKubernetesFilesTests
+{
+    private const string ConfigPathInContainer = "/etc/ordo/ordo.json";
+
+    private static readonly Dictionary<string, JsonNode> KubernetesManifests = ReadKubernetesManifests();
+
+    private static JsonNode StatefulSetSpec => KubernetesManifests["StatefulSet/ordo"]["spec"]!;
+
+    private static JsonNode ContainerSpec => StatefulSetSpec["template"]!["spec"]!["containers"]![0]!;
+
+    [Fact]
+    public async Task Each_pod_gets_the_member_ID_ports_and_volume_from_the_manifest()
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(folder["ordo.json"], (string)KubernetesManifests["ConfigMap/ordo"]["data"]!["ordo.json"]!);
+        var firstOrdinal = (int)StatefulSetSpec["ordinals"]!["start"]!;
+        foreach (var pod in Enumerable.Range(firstOrdinal, (int)StatefulSetSpec["replicas"]!))
+        {
+            var settings = await GetEffectiveConfigAsync(folder, pod);
+            Assert.Equal(($"{pod}", "environment"), settings["member"]);
+            Assert.Equal(("true", "environment"), settings["bootstrap"]);
+            Assert.Contains(ContainerSpec["volumeMounts"]!.AsArray(), mount =>
+                (string)mount!["mountPath"]! == settings["data"].Value
+            );
+            var keyPrefix = $"cluster:members:{pod - firstOrdinal}";
+            Assert.Equal($"ordo-{pod}.{StatefulSetSpec["serviceName"]}", settings[$"{keyPrefix}:address"].Value);
+            string[] ports = [settings[$"{keyPrefix}:apiPort"].Value, settings[$"{keyPrefix}:peerPort"].Value];
+            Assert.Equal(ports, ContainerSpec["ports"]!.AsArray().Select(port => $"{port!["containerPort"]}"));
+            Assert.Equal(
+                ports,
+                KubernetesManifests[$"Service/{StatefulSetSpec["serviceName"]}"]["spec"]!["ports"]!
+                    .AsArray()
+                    .Select(port => $"{port!["port"]}")
+            );
+            Assert.Equal(ports[0], $"{KubernetesManifests["Service/ordo"]["spec"]!["ports"]![0]!["port"]}");
+        }
+    }
+
+    [Fact]
+    public async Task Member_responds_to_the_readiness_and_liveness_probes()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(1);
+        foreach (var probe in new[] { "readinessProbe", "livenessProbe" })
+        {
+            var path = (string)ContainerSpec[probe]!["httpGet"]!["path"]!;
+            Assert.Equal(
+                HttpStatusCode.OK,
+                (await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path)).StatusCode
+            );
+        }
+    }
+
+    /// <summary>
+    /// What the image's command would run with in a pod, by the program itself: each value and where it comes from.
+    /// </summary>
+    private static async Task<Dictionary<string, (string Value, string Origin)>> GetEffectiveConfigAsync(
+        TemporaryFolder folder,
+        int pod
+    )
+    {
+        var variables = ContainerSpec["env"]!
+            .AsArray()
+            .ToDictionary(variable => (string)variable!["name"]!, variable => (string?)variable!["value"] ?? $"{pod}");
+        var arguments = ReadDockerfileInstruction("CMD")
+            .Select(argument => argument == ConfigPathInContainer ? folder["ordo.json"] : argument);
+        var output = (
+            await TestChildProcess.RunAsync(
+                folder.Path,
+                Repository.OrdoExecutablePath,
+                [.. arguments, "--print-config", "--json"],
+                variables
+            )
+        ).AssertSuccess();
+        return JsonNode
+            .Parse(Assert.Single(output))!
+            .AsArray()
+            .ToDictionary(
+                value => (string)value!["key"]!,
+                value => ((string)value!["value"]!, (string)value["origin"]!)
+            );
+    }
+
+    private static string[] ReadDockerfileInstruction(string name)
+    {
+        var line = File.ReadLines(Path.Combine(Repository.Root, "deploy", "Dockerfile"))
+            .Single(line => line.StartsWith($"{name} ", StringComparison.Ordinal));
+        return JsonSerializer.Deserialize<string[]>(line[name.Length..])!;
+    }
+
+    private static Dictionary<string, JsonNode> ReadKubernetesManifests()
+    {
+        var reader = new DeserializerBuilder().WithAttemptingUnquotedStringTypeDeserialization().Build();
+        var writer = new SerializerBuilder().JsonCompatible().Build();
+        return File.ReadAllText(Path.Combine(Repository.Root, "deploy", "kubernetes.yaml"))
+            .Split("\n---\n")
+            .Select(text => JsonNode.Parse(writer.Serialize(reader.Deserialize(text)))!)
+            .ToDictionary(item => $"{item["kind"]}/{item["metadata"]!["name"]}");
+    }
+}

@@ -1,0 +1,333 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using Ordo.Client;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>
+/// Invoices are numbered on real servers while a year turns, a leader dies, everything is restarted, and the cluster is
+/// lost and restored.
+/// </summary>
+public sealed class InvoiceNumberRegisterTests
+{
+    private const int CallerCount = 12;
+    private const int InvoiceCount = 1500;
+
+    private static readonly DateTime NewYearsEve = new(2026, 12, 31, 23, 50, 0);
+
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    private sealed record Invoice(string FormattedNumber, string IdempotencyKey, DateOnly Date);
+
+    [Fact]
+    public async Task Invoices_are_numbered_by_year_without_gaps_across_the_new_year()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        var invoices = new ConcurrentBag<Invoice>();
+        await using (var client = CreateClient(cluster, 1))
+        {
+            await client
+                .GetSequence("invoices")
+                .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year), TestCancellationToken);
+        }
+
+        // The time moves with the documents, a second each; the callers' clocks are up to five minutes off.
+        var (issued, oneThirdIssued) = (0, new TaskCompletionSource());
+        var callerTasks = Task.WhenAll(
+            Enumerable
+                .Range(0, CallerCount)
+                .Select(async caller =>
+                {
+                    await using var client = CreateClient(cluster, 1 + (caller % 3));
+                    var clockSkew = TimeSpan.FromMinutes((caller % 11) - 5);
+                    while (Interlocked.Increment(ref issued) is <= InvoiceCount and var document)
+                    {
+                        var date = DateOnly.FromDateTime(NewYearsEve.AddSeconds(document) + clockSkew);
+                        var allocation = await client
+                            .GetSequence("invoices")
+                            .NextAsync(date, $"order-{document}", cancellationToken: TestCancellationToken);
+                        invoices.Add(new Invoice(allocation.FormattedNumbers[0], $"order-{document}", date));
+                        if (document == InvoiceCount / 3)
+                        {
+                            oneThirdIssued.SetResult();
+                        }
+                    }
+                })
+        );
+        await oneThirdIssued.Task;
+        var leader = await cluster.WaitForLeaderIdAsync();
+        await cluster.KillMemberAsync(leader);
+        cluster.StartMember(leader);
+        await callerTasks;
+
+        Assert.All(invoices, invoice =>
+            Assert.StartsWith($"INV-{invoice.Date.Year}-", invoice.FormattedNumber, StringComparison.Ordinal)
+        );
+        foreach (var year in invoices.GroupBy(invoice => invoice.Date.Year))
+        {
+            Assert.InRange(year.Count(), 200, InvoiceCount - 200);
+            Assert.Equal(
+                Enumerable.Range(1, year.Count()),
+                year.Select(invoice => int.Parse(invoice.FormattedNumber[9..], CultureInfo.InvariantCulture)).Order()
+            );
+        }
+
+        await Task.WhenAll(cluster.MemberClients.Select(member => cluster.KillMemberAsync(member.MemberId)));
+        cluster.MemberClients.ToList().ForEach(member => cluster.StartMember(member.MemberId));
+        await cluster.WaitUntilReadyAsync();
+        await AssertRegisterMatchesInvoicesAsync(cluster, invoices, cluster.GetMemberClient(2).ApiAddress);
+        await using var retryClient = CreateClient(cluster, 3);
+        var firstInvoice = invoices.First();
+        Assert.Equal(
+            [firstInvoice.FormattedNumber],
+            (
+                await retryClient
+                    .GetSequence("invoices")
+                    .NextAsync(
+                        new DateOnly(2028, 1, 1),
+                        firstInvoice.IdempotencyKey,
+                        cancellationToken: TestCancellationToken
+                    )
+            ).FormattedNumbers
+        );
+    }
+
+    [Fact]
+    public async Task Restored_cluster_resumes_above_the_last_invoice_and_lists_lost_numbers()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync(
+            "seq",
+            "create",
+            "invoices",
+            "--format",
+            "INV-{yyyy}-{id:000}",
+            "--period",
+            "year"
+        );
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
+        await cluster.RunOrdoAndGetOutputAsync("backup", "ordo.backup");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-12-31", "--count", "2");
+        await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2027-01-01");
+
+        var port = MemberPorts.AllocateBasePort(1);
+        (
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
+                "restore",
+                "ordo.backup",
+                "--data",
+                "restored",
+                "--members",
+                "1",
+                "--base-port",
+                $"{port}",
+                "--above",
+                "invoices=INV-2026-004",
+                "--above",
+                "invoices=INV-2027-001"
+            )
+        ).AssertSuccess();
+        await using var up = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "up", "--data", "restored", "--json");
+        await up.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+        Assert.Equal(
+            ["INV-2026-005"],
+            (await RunOnRestoredAsync("next", "invoices", "--date", "2026-12-31")).AssertSuccess()
+        );
+        Assert.Equal(
+            ["INV-2027-002"],
+            (await RunOnRestoredAsync("next", "invoices", "--date", "2027-12-31")).AssertSuccess()
+        );
+        var forgotten = (await RunOnRestoredAsync("seq", "register", "invoices"))
+            .AssertSuccess()
+            .Where(line => line.Contains("forgotten", StringComparison.Ordinal))
+            .Select(line => line.Split(' ')[0]);
+        Assert.Equal(["INV-2026-003", "INV-2026-004", "INV-2027-001"], forgotten);
+
+        Task<ProcessResult> RunOnRestoredAsync(params string[] arguments) =>
+            TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
+                [.. arguments, "--server", $"127.0.0.1:{port + 10}"]
+            );
+    }
+
+    [Fact]
+    public async Task Archiving_to_a_full_disk_removes_nothing()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
+        for (var i = 0; i < 6; i++)
+        {
+            await cluster.RunOrdoAndGetOutputAsync(
+                "next",
+                "tickets",
+                "--date",
+                "2026-12-31",
+                "--count",
+                "1000",
+                "--key",
+                new string('k', 199) + i
+            );
+        }
+
+        var path = Directory.CreateDirectory(Path.Combine(cluster.WorkingDirectory, "small")).FullName;
+        using (TmpfsDisk.MountAt(path, mebibytes: 1))
+        {
+            (
+                await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "small/tickets.csv")
+            ).AssertFailedWithOneErrorLine(1, "'small/tickets.csv' was not written, and nothing was removed");
+            Assert.Empty(Directory.GetFileSystemEntries(path));
+        }
+
+        Assert.Equal(
+            ["archived 6000 numbers in tickets.csv"],
+            await cluster.RunOrdoAndGetOutputAsync("seq", "register", "tickets", "--archive", "tickets.csv")
+        );
+        (
+            await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv")
+        ).AssertFailedWithOneErrorLine(1, "'tickets.csv' is there already");
+        Assert.Equal(
+            6001,
+            (
+                await File.ReadAllLinesAsync(
+                    Path.Combine(cluster.WorkingDirectory, "tickets.csv"),
+                    TestCancellationToken
+                )
+            ).Length
+        );
+        Assert.Equal(["T6001"], await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--date", "2026-12-31"));
+    }
+
+    [Fact]
+    public async Task Concurrent_archive_commands_lose_no_number()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets", "--format", "T{id}");
+        await cluster.RunOrdoAndGetOutputAsync("next", "tickets", "--date", "2026-12-31", "--count", "1000");
+        var results = await Task.WhenAll(
+            Enumerable
+                .Range(0, 2)
+                .Select(_ => cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv"))
+        );
+        Assert.Contains(results, archive => archive.ExitCode == 0);
+        Assert.Equal(
+            1001,
+            (
+                await File.ReadAllLinesAsync(
+                    Path.Combine(cluster.WorkingDirectory, "tickets.csv"),
+                    TestCancellationToken
+                )
+            ).Length
+        );
+        Assert.Empty(Directory.GetFiles(cluster.WorkingDirectory, "*.partial"));
+        await File.WriteAllLinesAsync(
+            Path.Combine(cluster.WorkingDirectory, "issued"),
+            Enumerable.Range(1, 1000).Select(id => $"T{id}"),
+            TestCancellationToken
+        );
+        (
+            await cluster.RunOrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "tickets.csv")
+        ).AssertSuccess();
+        (
+            await cluster.RunOrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "issued")
+        ).AssertFailedWithOneErrorLine(1, "'issued' is no archive");
+    }
+
+    [Theory]
+    [InlineData("--archive is empty", "seq", "register", "tickets", "--archive", "")]
+    [InlineData("--period is empty", "seq", "register", "tickets", "--archive", "x", "--period", "")]
+    [InlineData("--issued is empty", "seq", "check", "tickets", "--issued", "")]
+    [InlineData("FILE|DIR is empty", "backup", "")]
+    public async Task Empty_argument_reports_one_error(string expectedError, params string[] arguments) =>
+        (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), arguments)).AssertFailedWithOneErrorLine(
+            2,
+            expectedError
+        );
+
+    [Fact]
+    public async Task Date_defaults_to_today_only_in_a_terminal()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "letters", "--format", "{yyyy}{MM}{dd}/{id}");
+        (await cluster.RunOrdoAsync("next", "letters")).AssertFailedWithOneErrorLine(
+            1,
+            "say what the document is dated",
+            "--date"
+        );
+        var before = DateTime.Today;
+        var result = await TestChildProcess.RunAsync(
+            Path.GetTempPath(),
+            "script",
+            [
+                "-qec",
+                $"'{Repository.OrdoExecutablePath}' next letters --server {cluster.GetMemberClient(1).ApiAddress}",
+                "/dev/null",
+            ]
+        );
+        Assert.Contains(
+            result.OutputLines.Single().Trim(),
+            new[] { before, DateTime.Today }.Select(day => $"{day:yyyyMMdd}/1")
+        );
+    }
+
+    [Fact]
+    public async Task Warns_when_a_chronological_sequence_adjusts_the_date()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync(
+            "seq",
+            "create",
+            "letters",
+            "--format",
+            "L-{yyyy}-{id}",
+            "--period",
+            "year",
+            "--chronological"
+        );
+        Assert.Empty((await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-31")).ErrorLines);
+        var earlier = await cluster.RunOrdoAsync("next", "letters", "--date", "2026-12-30");
+        Assert.Equal(["L-2026-2"], earlier.AssertSuccess());
+        Assert.Equal("ordo: the document must be dated 2026-12-31", Assert.Single(earlier.ErrorLines));
+    }
+
+    /// <summary>The register has what was issued, and nothing else.</summary>
+    private static async Task AssertRegisterMatchesInvoicesAsync(
+        OrdoServeCluster cluster,
+        IEnumerable<Invoice> invoices,
+        string server
+    )
+    {
+        await File.WriteAllLinesAsync(
+            Path.Combine(cluster.WorkingDirectory, "issued.csv"),
+            invoices.Select(invoice => $"{invoice.FormattedNumber};{invoice.IdempotencyKey}").Prepend("number;order"),
+            TestCancellationToken
+        );
+        (
+            await TestChildProcess.RunOrdoAsync(
+                cluster.WorkingDirectory,
+                "seq",
+                "check",
+                "invoices",
+                "--issued",
+                "issued.csv",
+                "--server",
+                server
+            )
+        ).AssertSuccess();
+    }
+
+    private static OrdoClient CreateClient(OrdoServeCluster cluster, int firstMember) =>
+        new(
+            new OrdoClientOptions
+            {
+                Endpoints =
+                {
+                    cluster.GetMemberClient(firstMember).ApiAddress,
+                    cluster.GetMemberClient(1 + (firstMember % 3)).ApiAddress,
+                    cluster.GetMemberClient(1 + ((firstMember + 1) % 3)).ApiAddress,
+                },
+                Timeout = TimeSpan.FromMinutes(1),
+            }
+        );
+}

@@ -1,0 +1,94 @@
+using Ordo.EndToEnd.Tests.Clusters;
+using Ordo.EndToEnd.Tests.Failover;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>Disks lose a byte, and nobody has to do anything.</summary>
+public sealed class LogCorruptionRepairTests
+{
+    private const string FirstWalSegmentFileName = "wal-0000000000000001.log";
+    private const int CorruptedByteFileOffset = 100;
+
+    [Fact]
+    public async Task Member_with_a_corrupt_log_recovers_automatically_under_load()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        var history = await RunActionUnderLoadAsync(cluster, async () =>
+        {
+            var corruptMember = await cluster.WaitForLeaderIdAsync();
+            await cluster.KillMemberAsync(corruptMember);
+            FlipBitInFirstLogRecord(Path.Combine(cluster.GetDataDirectory(corruptMember), FirstWalSegmentFileName));
+            cluster.StartMember(corruptMember);
+            await Eventually.TrueAsync("the directory is set aside", () =>
+                Directory.GetDirectories(cluster.GetDataDirectory(corruptMember), "quarantine-*").Length == 1
+            );
+            await cluster.WaitUntilVoterAsync(corruptMember);
+            await cluster.WaitUntilReadyAsync(corruptMember);
+
+            await cluster.KillMemberAsync(await cluster.WaitForLeaderIdAsync()); // Its vote is needed from now on.
+        });
+        history.AssertIdsAreUniqueAndGapFree();
+        history.AssertIdsFollowRealTimeOrder();
+    }
+
+    [Fact]
+    public async Task Corruption_in_a_running_member_is_repaired_without_quarantine()
+    {
+        await using var cluster = await OrdoServeCluster.StartAsync(3);
+        var corruptMember = await cluster.WaitForLeaderIdAsync();
+        var log = Path.Combine(cluster.GetDataDirectory(corruptMember), FirstWalSegmentFileName);
+        var history = await RunActionUnderLoadAsync(cluster, async () =>
+        {
+            FlipBitInFirstLogRecord(log);
+            await Eventually.TrueAsync("the damage is told", () =>
+                cluster
+                    .GetMemberStderrLines(corruptMember)
+                    .Any(line =>
+                        line.Contains($"'{FirstWalSegmentFileName}' is damaged at offset 64", StringComparison.Ordinal)
+                    )
+            );
+            await Eventually.TrueAsync("the log goes on without it", () => !File.Exists(log));
+            await cluster.KillMemberAsync(corruptMember);
+            cluster.StartMember(corruptMember);
+            await cluster.WaitUntilReadyAsync(corruptMember);
+        });
+        history.AssertIdsAreUniqueAndGapFree();
+        Assert.Empty(Directory.GetDirectories(cluster.GetDataDirectory(corruptMember)));
+    }
+
+    private static void FlipBitInFirstLogRecord(string path)
+    {
+        using var file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        file.Position = CorruptedByteFileOffset;
+        var flipped = file.ReadByte() ^ 0x04;
+        file.Position = CorruptedByteFileOffset;
+        file.WriteByte((byte)flipped);
+    }
+
+    /// <summary>Four callers take ids from before something happens until after it.</summary>
+    private static async Task<CallHistory> RunActionUnderLoadAsync(OrdoServeCluster cluster, Func<Task> action)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
+        var callers = Enumerable
+            .Range(0, 4)
+            .Select(number => HttpLoadCallerFactory.Create(number, cluster.MemberClients, "invoices"))
+            .ToList();
+        var callerTasks = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
+        try
+        {
+            await Eventually.TrueAsync("all have ids", () => callers.All(caller => caller.CompletedCallCount > 10));
+            await action();
+            var before = callers.Select(caller => caller.CompletedCallCount).ToList();
+            await Eventually.TrueAsync("all go on", () =>
+                callers.Zip(before).All(caller => caller.First.CompletedCallCount > caller.Second + 1)
+            );
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
+
+        await Task.WhenAll(callerTasks);
+        return new CallHistory([.. callers.SelectMany(caller => caller.CompletedCalls)]);
+    }
+}

@@ -1,0 +1,149 @@
+using System.Text.Json.Nodes;
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary><c>ordo topic</c>: messages of a whole cluster, as people use them in a shell.</summary>
+public sealed class TopicCommandTests
+{
+    private const int MessageCount = 3000; // More than one request publishes, and more than one page holds.
+
+    [Fact]
+    public async Task Follow_receives_each_message_once_when_its_member_is_killed()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
+        await cluster.RunOrdoAndGetOutputAsync("topic", "create", "news");
+        await using var reader = StartOrdoCliProcess(cluster, "topic", "read", "news", "--follow");
+        await using var writer = StartOrdoCliProcess(cluster, "topic", "publish", "news");
+        await writer.WriteInputLineAsync("message 1");
+        await reader.WaitForOutputLineAsync(line => line == "1\tmessage 1");
+
+        cluster.KillMember(1); // Both asked the first server, and it answered.
+        for (var i = 2; i <= MessageCount; i++)
+        {
+            await writer.WriteInputLineAsync($"message {i}");
+        }
+
+        Assert.Equal(0, await writer.CloseInputAndWaitAsync());
+        Assert.Equal(Enumerable.Range(1, MessageCount).Select(i => $"{i}"), writer.OutputLines);
+        await reader.WaitForOutputLineAsync(line => line.StartsWith($"{MessageCount}\t", StringComparison.Ordinal));
+        Assert.Equal(Enumerable.Range(1, MessageCount).Select(i => $"{i}\tmessage {i}"), reader.OutputLines);
+    }
+
+    [Fact]
+    public async Task Topic_commands_support_offsets_consumers_and_retention()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        Assert.Equal(
+            ["1"],
+            await cluster.RunOrdoAndGetOutputAsync(
+                "topic",
+                "publish",
+                "news",
+                "a\tb\u001b",
+                "--key",
+                "k",
+                "--type",
+                "text/plain"
+            )
+        );
+        Assert.Equal(
+            ["1"],
+            await cluster.RunOrdoAndGetOutputAsync(
+                "topic",
+                "publish",
+                "news",
+                "a\tb\u001b",
+                "--key",
+                "k",
+                "--type",
+                "text/plain"
+            )
+        );
+        Assert.Equal(
+            ["2", "3"],
+            (await cluster.RunOrdoWithInputAsync("two\nthree", "topic", "publish", "news")).AssertSuccess()
+        );
+        Assert.Equal(
+            ["1\ta b\\u001b", "2\ttwo", "3\tthree"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news")
+        );
+        Assert.Matches(
+            """^{"offset":3,"time":"[^"]+","type":"","data":"three","cursor":"[0-9]+-3"}$""",
+            Assert.Single(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--from", "3", "--json"))
+        );
+
+        Assert.Equal(
+            3,
+            (await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer")).Count
+        );
+        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
+        Assert.Equal(
+            ["mailer goes on with 3"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "3")
+        );
+        Assert.Equal(
+            ["3\tthree"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer")
+        );
+        Assert.Equal(["replicas leave out 2"], await cluster.RunOrdoAndGetOutputAsync("topic", "skip", "news", "2"));
+
+        var output = await cluster.RunOrdoAndGetOutputAsync(
+            "topic",
+            "set",
+            "news",
+            "--max-age",
+            "7d",
+            "--max-messages",
+            "1"
+        );
+        Assert.Equal(
+            ["max messages: 1", "max bytes: none", "max age: 7 days", "reader mailer: goes on with 4"],
+            output.TakeLast(4)
+        );
+        (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "1")).AssertFailedWithOneErrorLine(
+            1,
+            "no longer has these messages",
+            "from offset 3"
+        );
+        Assert.Equal(["forgot mailer"], await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "0"));
+        Assert.Equal(["removed news"], await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes"));
+        Assert.Equal(["name  first  last  bytes"], await cluster.RunOrdoAndGetOutputAsync("topic", "ls"));
+    }
+
+    [Fact]
+    public async Task Follow_waits_for_the_topic_and_its_cursor_is_rejected_after_recreation()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        string cursor;
+        await using (var reader = StartOrdoCliProcess(cluster, "topic", "read", "news", "--follow", "--json"))
+        {
+            await Eventually.TrueAsync("the reader waits", () =>
+                reader.ErrorLines.Any(line => line.Contains("Waiting", StringComparison.Ordinal))
+            );
+            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "old");
+            await reader.WaitForOutputLineAsync(line => line.Contains("old", StringComparison.Ordinal));
+            cursor = (string)JsonNode.Parse(reader.OutputLines[0])!["cursor"]!;
+        }
+
+        Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--from", cursor));
+        await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes");
+        (await cluster.RunOrdoWithInputAsync("new 1\nnew 2", "topic", "publish", "news")).AssertSuccess();
+        (await cluster.RunOrdoAsync("topic", "read", "news", "--from", cursor)).AssertFailedWithOneErrorLine(
+            1,
+            "recreated or restored"
+        );
+        (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "4")).AssertFailedWithOneErrorLine(
+            1,
+            "beyond the end"
+        );
+    }
+
+    private static TestChildProcess StartOrdoCliProcess(OrdoUpCluster cluster, params string[] arguments) =>
+        TestChildProcess.Start(
+            cluster.WorkingDirectory,
+            Repository.OrdoExecutablePath,
+            arguments,
+            cluster.ClientEnvironmentVariables
+        );
+}

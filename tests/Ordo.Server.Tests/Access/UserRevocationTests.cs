@@ -1,0 +1,146 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Ordo.Server.Tests.Hosting;
+using static Ordo.Server.Tests.Access.TestUsers;
+
+namespace Ordo.Server.Tests.Access;
+
+public sealed class UserRevocationTests
+{
+    private const string TopicMessagesUrlPath = "/v1/topics/news/messages";
+
+    [Fact]
+    public async Task Long_poll_returns_no_message_published_after_its_user_was_revoked()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        var admin = await CreateUserAndGetAuthHeaderAsync(api, "root", "admin");
+        var reader = await CreateUserAndGetAuthHeaderAsync(api, "reader", "read", admin);
+        await api.SendAsync("POST", TopicMessagesUrlPath, "before", "text/plain", admin);
+
+        // The poll stores the consumer's offset before it waits, which shows that it has been admitted.
+        var cursor = (await api.SendAsync("GET", TopicMessagesUrlPath, headers: reader)).BodyJson["cursor"];
+        var poll = api.SendAsync(
+            "GET",
+            $"{TopicMessagesUrlPath}?consumer=mailer&from={cursor}&wait=5m",
+            headers: reader
+        );
+        await Eventually.TrueAsync("the poll is admitted", async () =>
+            (await api.SendAsync("GET", "/v1/topics/news", headers: admin)).BodyText.Contains(
+                "mailer",
+                StringComparison.Ordinal
+            )
+        );
+        await api.DeleteAsync("/v1/access/reader", admin);
+        await api.SendAsync("POST", TopicMessagesUrlPath, "after", "text/plain", admin);
+
+        Assert.Equal(HttpStatusCode.Unauthorized, (await poll).Status);
+    }
+
+    [Fact]
+    public async Task Isolated_member_that_missed_a_revocation_does_not_serve_the_user()
+    {
+        await using var cluster = new TestCluster(3);
+        var (admin, revoked) = await StartClusterWithTwoAdminsAsync(cluster);
+        await cluster.StopMemberAsync(3);
+        await Eventually.TrueAsync("the user is revoked", async () =>
+            (await cluster.CreateApiClient(1).DeleteAsync("/v1/access/fired", admin)).Status
+                is HttpStatusCode.NoContent
+                    or HttpStatusCode.NotFound
+        );
+        await cluster.StopMemberAsync(1);
+        await cluster.StopMemberAsync(2);
+
+        cluster.ConfigureOptions = options => options with { RequestDeadline = TimeSpan.FromMilliseconds(100) };
+        await cluster.StartMemberAsync(3);
+
+        var api = cluster.CreateApiClient(3);
+
+        // The status needs no quorum, but it does need a user.
+        await Eventually.TrueAsync("the status is served", async () =>
+            (await api.SendAsync("GET", "/v1/cluster", headers: admin)).Status == HttpStatusCode.OK
+        );
+        Assert.Equal(HttpStatusCode.Unauthorized, (await api.GetAsync("/v1/cluster")).Status);
+
+        (string Method, string Path)[] requests =
+        [
+            ("GET", "/v1/sequences/ids?read=local"),
+            ("GET", "/v1/access?read=local"),
+            ("GET", "/v1/cluster/backup?read=local"),
+            ("POST", "/v1/cluster/transfer-leader"),
+            ("POST", "/v1/sequences/ids/next"),
+        ];
+        foreach (var (method, path) in requests)
+        {
+            Assert.Equal(
+                HttpStatusCode.ServiceUnavailable,
+                (await api.SendAsync(method, path, headers: revoked)).Status
+            );
+        }
+    }
+
+    [Theory]
+    [InlineData("PUT /v1/access/backdoor", """{"admin":[""]}""")]
+    [InlineData("PUT /v1/topics/news/checkpoint?offset=1", "state")]
+    [InlineData("POST /v1/cluster/members", """{"remove":1}""")]
+    [InlineData("POST /v1/cluster/transfer-leader", """{"to":1}""")]
+    public async Task A_request_whose_body_arrives_after_the_revocation_is_rejected(string request, string body)
+    {
+        await using var cluster = new TestCluster(1);
+        var (admin, revoked) = await StartClusterWithTwoAdminsAsync(cluster);
+        var api = cluster.CreateApiClient(1);
+        var cancellation = TestContext.Current.CancellationToken;
+        await api.SendAsync("POST", TopicMessagesUrlPath, "first", "text/plain", admin);
+        using var client = new TcpClient();
+        await client.ConnectAsync(api.BaseAddress.Host, api.BaseAddress.Port, cancellation);
+        using var response = new StreamReader(client.GetStream());
+
+        // The server sends "100 Continue" when the endpoint starts to read, which shows that it has been admitted.
+        var head =
+            $"{request} HTTP/1.1\r\nHost: localhost\r\nAuthorization: {revoked.Item2}\r\nExpect: 100-continue\r\n"
+            + $"Content-Type: application/json\r\nContent-Length: {body.Length}\r\n\r\n";
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(head), cancellation);
+        Assert.Equal("HTTP/1.1 100 Continue", await response.ReadLineAsync(cancellation));
+        await response.ReadLineAsync(cancellation);
+        await api.DeleteAsync("/v1/access/fired", admin);
+        await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(body), cancellation);
+
+        Assert.Equal("HTTP/1.1 401 Unauthorized", await response.ReadLineAsync(cancellation));
+    }
+
+    [Fact]
+    public async Task An_admin_who_replaces_their_own_token_gets_the_response()
+    {
+        await using var cluster = new TestCluster(1);
+        var (admin, _) = await StartClusterWithTwoAdminsAsync(cluster);
+        var body = $$"""{"tokenSha256":"{{new string('0', 64)}}","admin":[""]}""";
+
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await cluster.CreateApiClient(1).PutAsync("/v1/access/root", body, admin)).Status
+        );
+        Assert.Equal(
+            HttpStatusCode.Unauthorized,
+            (await cluster.CreateApiClient(1).PutAsync("/v1/access/root", body, admin)).Status
+        );
+    }
+
+    private static async Task<((string, string) Admin, (string, string) Revoked)> StartClusterWithTwoAdminsAsync(
+        TestCluster cluster
+    )
+    {
+        await Task.WhenAll(cluster.MemberConfigEntries.Select(member => cluster.StartMemberAsync(member.Id)));
+        var admin = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "root", "admin");
+        var revoked = await CreateUserAndGetAuthHeaderAsync(cluster.CreateApiClient(1), "fired", "admin", admin);
+        var lastMember = cluster.CreateApiClient(cluster.MemberConfigEntries.Count);
+        await Eventually.TrueAsync("the last member has applied the users", async () =>
+            (await lastMember.SendAsync("GET", "/v1/access", headers: revoked)).Status == HttpStatusCode.OK
+        );
+        await Eventually.TrueAsync("the last member serves commands", async () =>
+            (await lastMember.PostAsync("/v1/sequences/ids/next", revoked)).Status == HttpStatusCode.OK
+        );
+        return (admin, revoked);
+    }
+}

@@ -1,0 +1,140 @@
+using System.Buffers;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using Ordo.Server.Http;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>Bytes that nobody meant: bodies and whole requests with random damage.</summary>
+public sealed class HttpFuzzTests
+{
+    private const int BodyIterations = 20_000;
+    private const int RequestIterations = 500;
+
+    private static readonly string[] ValidBodies =
+    [
+        """{"start":10,"step":5,"keyRetentionMs":60000}""",
+        """{"start":9223372036854775807}""",
+        "{}",
+    ];
+
+    private static readonly string[] ValidRawHttpRequests =
+    [
+        "POST /v1/sequences/fuzz/next?count=2&create=true HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: key-1\r\nContent-Length: 0\r\n\r\n",
+        "POST /v1/sequences/fuzz/next HTTP/1.1\r\nHost: localhost\r\nOrdo-Session: 1\r\nOrdo-Request: 1\r\nOrdo-Lowest-Awaited: 1\r\nContent-Length: 0\r\n\r\n",
+        "PUT /v1/sequences/fuzzed HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 21\r\n\r\n{\"start\":10,\"step\":5}",
+        "POST /v1/topics/fuzz/messages?lines=true&create=true HTTP/1.1\r\nHost: localhost\r\nContent-Type: text/plain\r\nContent-Length: 7\r\n\r\none\ntwo",
+        "GET /v1/topics/fuzz/messages?from=1&limit=2&consumer=reader HTTP/1.1\r\nHost: localhost\r\nLast-Event-ID: 1-1\r\n\r\n",
+        "PUT /v1/topics/fuzz/checkpoint?offset=1 HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\nall",
+        "GET /v1/sequences/fuzz/keys/key-1?read=local HTTP/1.1\r\nHost: localhost\r\n\r\n",
+    ];
+
+    [Fact]
+    public void Mutated_body_is_parsed_or_rejected()
+    {
+        var seed = TestSeed.Get();
+        var random = new Random(seed);
+        for (var i = 0; i < BodyIterations; i++)
+        {
+            var body = MutateRandomBytes(random, ValidBodies[random.Next(ValidBodies.Length)]);
+            var isParsed = SequenceBodyParser.TryReadCreateBody(
+                "name",
+                new ReadOnlySequence<byte>(body),
+                out var command,
+                out var problem
+            );
+            Assert.True(
+                isParsed ? command.Validate() is null : problem.StatusCode == 400,
+                $"Seed {seed}: {Encoding.Latin1.GetString(body)}"
+            );
+        }
+    }
+
+    [Fact]
+    public async Task Mutated_requests_never_cause_a_500_or_break_the_server()
+    {
+        var seed = TestSeed.Get();
+        var random = new Random(seed);
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        for (var i = 0; i < RequestIterations; i++)
+        {
+            var request = MutateRandomBytes(random, ValidRawHttpRequests[random.Next(ValidRawHttpRequests.Length)]);
+            var response = await SendRawAndReadFirstChunkAsync(cluster.MemberConfigEntries[0].ApiPort, request);
+            Assert.True(
+                response.Length == 0
+                    || (
+                        response.StartsWith("HTTP/1.1 ", StringComparison.Ordinal)
+                        && response[9] is '2' or '4' or '5'
+                        && !response[9..].StartsWith("500", StringComparison.Ordinal)
+                    ),
+                $"Seed {seed}: {Encoding.Latin1.GetString(request)}\n{response}"
+            );
+        }
+
+        Assert.Equal(
+            HttpStatusCode.OK,
+            (await cluster.CreateApiClient(1).PostAsync("/v1/sequences/after/next")).Status
+        );
+    }
+
+    /// <summary>Changes, removes, doubles or inserts a few bytes, or cuts the end off.</summary>
+    private static byte[] MutateRandomBytes(Random random, string text)
+    {
+        var bytes = Encoding.Latin1.GetBytes(text).ToList();
+        for (
+            var remainingMutations = random.Next(1, 5);
+            remainingMutations > 0 && bytes.Count > 0;
+            remainingMutations--
+        )
+        {
+            var index = random.Next(bytes.Count);
+            switch (random.Next(5))
+            {
+                case 0:
+                    bytes[index] = (byte)random.Next(256);
+                    break;
+                case 1:
+                    bytes.RemoveAt(index);
+                    break;
+                case 2:
+                    bytes.Insert(index, bytes[index]);
+                    break;
+                case 3:
+                    bytes.Insert(index, (byte)random.Next(256));
+                    break;
+                default:
+                    bytes.RemoveRange(index, random.Next(bytes.Count - index));
+                    break;
+            }
+        }
+
+        return [.. bytes];
+    }
+
+    /// <summary>
+    /// Sends the bytes and no more; gives the first piece of the answer, or nothing when the connection is cut off.
+    /// </summary>
+    private static async Task<string> SendRawAndReadFirstChunkAsync(int port, byte[] bytes)
+    {
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        await socket.ConnectAsync(IPAddress.Loopback, port, TestContext.Current.CancellationToken);
+        await socket.SendAsync(bytes, TestContext.Current.CancellationToken);
+        socket.Shutdown(SocketShutdown.Send);
+        var received = new byte[4096];
+        try
+        {
+            return Encoding.Latin1.GetString(
+                received,
+                0,
+                await socket.ReceiveAsync(received, TestContext.Current.CancellationToken)
+            );
+        }
+        catch (SocketException)
+        {
+            return ""; // Cut off.
+        }
+    }
+}

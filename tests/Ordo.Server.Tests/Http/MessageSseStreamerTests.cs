@@ -1,0 +1,261 @@
+using System.IO.Pipelines;
+using System.Net;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Server.Http;
+using Ordo.Server.Options;
+using Ordo.Server.Runtime;
+using Ordo.Server.Tests.Hosting;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>Messages as server-sent events, as a browser reads them.</summary>
+public sealed class MessageSseStreamerTests
+{
+    [Fact]
+    public async Task Streams_messages_and_resumes_after_the_last_event_ID()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        await api.SendAsync("POST", "/v1/topics/live/messages", "one\ntwo", "text/plain");
+        var topicId = (await api.GetAsync("/v1/topics/live")).BodyJson["id"]!.ToJsonString();
+
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/live/messages");
+        var first = await stream.ReadNextEventLinesAsync();
+        Assert.Equal($"id: {topicId}-1", first[0]);
+        Assert.Contains("""{"offset":1,"time":""", first[1], StringComparison.Ordinal);
+        Assert.EndsWith(
+            $$""","type":"text/plain","data":"one\ntwo","cursor":"{{topicId}}-1"}""",
+            first[1],
+            StringComparison.Ordinal
+        );
+        var next = stream.ReadNextEventLinesAsync();
+        await api.SendAsync("POST", "/v1/topics/live/messages?lines=true", "2\n3", "text/plain");
+        Assert.Equal($"id: {topicId}-2", (await next)[0]);
+
+        using var resumed = await ServerSentEventReader.OpenAsync(
+            api,
+            "/v1/topics/live/messages?from=1",
+            $"{topicId}-2"
+        );
+        Assert.Equal($"id: {topicId}-3", (await resumed.ReadNextEventLinesAsync())[0]);
+        await cluster.StopMemberAsync(1);
+        Assert.Equal([$"id: {topicId}-3"], (await stream.ReadNextEventLinesAsync())[..1]);
+        Assert.Empty(await stream.ReadNextEventLinesAsync()); // The end.
+        Assert.Empty(await resumed.ReadNextEventLinesAsync());
+    }
+
+    [Fact]
+    public async Task Offset_out_of_range_ends_the_stream_with_a_resumable_event_ID()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        await api.PutAsync("/v1/topics/short", """{"maxMessages":1}""");
+        await api.SendAsync("POST", "/v1/topics/short/messages?lines=true", "1\n2\n3", "text/plain");
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/short/messages?from=1");
+        var outOfRangeEvent = await stream.ReadNextEventLinesAsync();
+        var topicId = (await api.GetAsync("/v1/topics/short")).BodyJson["id"];
+        Assert.Equal(
+            [
+                "event: offset-out-of-range",
+                $"id: {topicId}-2",
+                $$"""data: {"checkpoint":0,"next":3,"cursor":"{{topicId}}-2"}""",
+            ],
+            outOfRangeEvent
+        );
+        Assert.Empty(await stream.ReadNextEventLinesAsync());
+
+        using var resumed = await ServerSentEventReader.OpenAsync(
+            api,
+            "/v1/topics/short/messages?from=1",
+            outOfRangeEvent[1]["id: ".Length..]
+        );
+        Assert.Contains("\"data\":\"3\"", (await resumed.ReadNextEventLinesAsync())[1], StringComparison.Ordinal);
+        await api.DeleteAsync("/v1/topics/short");
+        Assert.Empty(await resumed.ReadNextEventLinesAsync());
+        var notFound = await api.SendAsync(
+            "GET",
+            "/v1/topics/short/messages",
+            headers: [("Accept", "text/event-stream"), ("Last-Event-ID", $"{topicId}-3")]
+        );
+        Assert.Equal((HttpStatusCode.NotFound, "topic-not-found"), (notFound.Status, notFound.ErrorCode));
+    }
+
+    [Fact]
+    public async Task A_stream_waits_for_a_topic_that_does_not_exist_yet()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/later/messages");
+        await api.SendAsync("POST", "/v1/topics/later/messages", "one", "text/plain");
+        Assert.Contains("\"data\":\"one\"", (await stream.ReadNextEventLinesAsync())[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_stream_identifies_its_topic_before_the_first_message()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var api = cluster.CreateApiClient(1);
+        await api.SendAsync("POST", "/v1/topics/t/messages", "old", "text/plain");
+        using var stream = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/messages?from=2");
+        var eventId = Assert.Single(await stream.ReadNextEventLinesAsync())["id: ".Length..];
+
+        await api.DeleteAsync("/v1/topics/t");
+        await api.SendAsync("POST", "/v1/topics/t/messages?lines=true", "1\n2", "text/plain");
+        using var resumed = await ServerSentEventReader.OpenAsync(api, "/v1/topics/t/messages?from=2", eventId);
+        Assert.Equal("event: offset-out-of-range", (await resumed.ReadNextEventLinesAsync())[0]);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("a-token-that-is-long-enough-for-an-admin")] // The access check then needs a quorum, too.
+    public async Task Stream_sends_a_reconnect_delay_when_there_is_no_quorum(string firstAdminToken)
+    {
+        await using var cluster = new TestCluster(2)
+        {
+            ConfigureOptions = options =>
+                options with
+                {
+                    RequestDeadline = TimeSpan.FromMilliseconds(50),
+                    FirstAdminToken = firstAdminToken,
+                },
+        };
+        await using var server = cluster.BuildUnstartedMember(1);
+        await server.StartAsync(TestContext.Current.CancellationToken);
+        var api = cluster.CreateApiClient(1);
+        (string, string)[] headers = [("Authorization", $"Bearer {firstAdminToken}"), ("Last-Event-ID", "1-1")];
+
+        var stream = await api.SendAsync(
+            "GET",
+            "/v1/topics/t/messages",
+            headers: [.. headers, ("Accept", "text/event-stream")]
+        );
+        Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (stream.Status, stream.MediaType));
+        Assert.StartsWith("retry: 1000\n", stream.BodyText, StringComparison.Ordinal);
+
+        var page = await api.SendAsync("GET", "/v1/topics/t/messages", headers: headers);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, page.Status);
+        var ready = await api.SendAsync("GET", "/health/ready", headers: ("Accept", "text/event-stream"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, ready.Status);
+    }
+
+    [Fact]
+    public async Task Idle_stream_sends_a_keep_alive_after_15_seconds()
+    {
+        var options = new OrdoMemberOptions
+        {
+            MemberId = 1,
+            Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
+            DataDirectory = "member-1",
+            Bootstrap = true,
+            DiscoveryPeriod = TimeSpan.Zero,
+        };
+        await using var host = MemberHost.Open(
+            MemberHostFactory.ToHostOptions(options),
+            NullLoggerFactory.Instance,
+            new MemoryDisk()
+        );
+        host.Start();
+        await host.StartupFinishedTask;
+        Assert.Null(
+            (
+                await host.SubmitAsync(
+                    Principal.System,
+                    new SetTopicCommand("quiet", default),
+                    session: null,
+                    Eventually.DefaultTimeout
+                )
+            ).Failure
+        );
+
+        var (clock, responsePipe) = (new ManualTimeProvider(), new Pipe());
+        using var disconnect = new CancellationTokenSource();
+        var context = new DefaultHttpContext { RequestAborted = disconnect.Token };
+        context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(responsePipe.Writer.AsStream()));
+        var sendTask = new MessageSseStreamer(
+            new HttpFrontEnd(host, Eventually.DefaultTimeout, maxBodyBytes: 1024),
+            clock,
+            CancellationToken.None
+        ).SendAsync(context, "quiet", default);
+        for (var isKeepAliveTimer = false; !isKeepAliveTimer; )
+        {
+            var timer = await clock.WaitForNextCreatedTimerAsync();
+            isKeepAliveTimer = timer.DueTime == TimeSpan.FromSeconds(15); // Another one is for readers that take nothing.
+            if (isKeepAliveTimer)
+            {
+                timer.Fire();
+            }
+        }
+
+        Assert.Equal(
+            ":\n\n",
+            Encoding.UTF8.GetString(
+                (await responsePipe.Reader.ReadAtLeastAsync(3, TestContext.Current.CancellationToken)).Buffer
+            )
+        );
+        await disconnect.CancelAsync();
+        await sendTask;
+    }
+
+    [Fact]
+    public async Task HEAD_request_completes_without_streaming()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        await cluster.CreateApiClient(1).PutAsync("/v1/topics/quiet", "{}");
+        var response = await cluster
+            .CreateApiClient(1)
+            .SendAsync("HEAD", "/v1/topics/quiet/messages", headers: ("Accept", "text/event-stream"));
+        Assert.Equal((HttpStatusCode.OK, "text/event-stream"), (response.Status, response.MediaType));
+    }
+
+    private sealed class ServerSentEventReader(HttpResponseMessage response, StreamReader reader) : IDisposable
+    {
+        public static async Task<ServerSentEventReader> OpenAsync(
+            TestApiClient api,
+            string path,
+            string? lastEventId = null
+        )
+        {
+            var client = new HttpClient { BaseAddress = api.BaseAddress };
+            client.DefaultRequestHeaders.Add("Accept", "text/event-stream");
+            client.DefaultRequestHeaders.Add("Last-Event-ID", lastEventId is null ? [] : [lastEventId]);
+            var response = await client.GetAsync(
+                path,
+                HttpCompletionOption.ResponseHeadersRead,
+                TestContext.Current.CancellationToken
+            );
+            Assert.Equal("text/event-stream", response.Content.Headers.ContentType!.MediaType);
+            return new ServerSentEventReader(
+                response,
+                new StreamReader(await response.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken))
+            );
+        }
+
+        /// <summary>The lines of the next event; none at the end.</summary>
+        public async Task<List<string>> ReadNextEventLinesAsync()
+        {
+            var lines = new List<string>();
+            while (await reader.ReadLineAsync(TestContext.Current.CancellationToken) is { Length: > 0 } line)
+            {
+                lines.Add(line);
+            }
+
+            return lines;
+        }
+
+        public void Dispose()
+        {
+            reader.Dispose();
+            response.Dispose();
+        }
+    }
+}

@@ -1,0 +1,230 @@
+using System.Net;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>Numbers as people print them, over HTTP.</summary>
+public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public async Task Issues_formatted_numbers_in_the_fiscal_year_of_the_document_date()
+    {
+        var created = await _api.PutAsync(
+            "/v1/sequences/invoices",
+            """{"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01"}"""
+        );
+        Assert.Equal(
+            (
+                HttpStatusCode.Created,
+                """{"name":"invoices","last":0,"step":1,"keyRetentionMs":604800000,"format":"INV-{yyyy}-{id:00000}","period":"year","yearBegins":"07-01","chronological":false,"formats":[{"from":null,"format":"INV-{yyyy}-{id:00000}"}],"periods":[]}"""
+            ),
+            (created.Status, created.BodyText)
+        );
+        Assert.Equal(
+            """{"name":"invoices","first":1,"last":1,"text":"INV-2026-00001","date":"2026-12-31"}""",
+            (await _api.PostAsync("/v1/sequences/invoices/next?date=2026-12-31")).BodyText
+        );
+        Assert.Equal(
+            """{"name":"invoices","first":2,"last":3,"text":"INV-2026-00002","texts":["INV-2026-00002","INV-2026-00003"],"date":"2027-06-30"}""",
+            (await PostNextNumberAsync("""{"date":"2027-06-30","count":2}""")).BodyText
+        );
+        var periods = (await _api.GetAsync("/v1/sequences/invoices")).BodyJson["periods"]!;
+        Assert.Equal(
+            """[{"period":"2026","start":1,"last":3,"lastText":"INV-2026-00003","keptFrom":1,"voids":0,"closed":null}]""",
+            periods.ToJsonString()
+        );
+    }
+
+    [Theory]
+    [InlineData("", HttpStatusCode.BadRequest, "date-missing")]
+    [InlineData("""{"date":"2026-02-30"}""", HttpStatusCode.BadRequest, "invalid")]
+    [InlineData("""{"date":"31.12.2026"}""", HttpStatusCode.BadRequest, "invalid")]
+    [InlineData("""{"date":"1999-12-31"}""", HttpStatusCode.BadRequest, "invalid")]
+    [InlineData("""{"date":"2026-12-31","count":1001}""", HttpStatusCode.BadRequest, "invalid")]
+    public async Task Rejects_a_missing_or_invalid_date_or_an_excessive_count(
+        string body,
+        HttpStatusCode status,
+        string code
+    )
+    {
+        await CreateFormattedSequenceAsync("dated");
+        var response = await PostNextNumberAsync(body, "dated");
+        Assert.Equal((status, code), (response.Status, response.ErrorCode));
+    }
+
+    [Fact]
+    public async Task Voided_number_is_listed_with_its_reason_and_its_key_is_rejected()
+    {
+        await CreateFormattedSequenceAsync("voided");
+        await PostNextNumberAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided");
+        Assert.Equal("""{"name":"voided","number":"V-2026-1","id":1}""", (await VoidNumberAsync("1")).BodyText);
+        Assert.Equal(
+            (HttpStatusCode.Conflict, "number-voided"),
+            GetStatusAndErrorCode(await VoidNumberAsync("\"V-2026-1\""))
+        );
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "number-not-found"),
+            GetStatusAndErrorCode(await VoidNumberAsync("\"V-2026-2\""))
+        );
+        Assert.Equal(
+            (HttpStatusCode.Conflict, "number-voided"),
+            GetStatusAndErrorCode(await PostNextNumberAsync("""{"date":"2026-12-31","key":"order-1"}""", "voided"))
+        );
+        var number = (await _api.GetAsync("/v1/sequences/voided/register?number=V-2026-1")).BodyJson["numbers"]![0]!;
+        Assert.Equal(("order-1", "no, \"paid\""), ((string?)number["key"], (string?)number["reason"]));
+        var csv = await _api.SendAsync(
+            "GET",
+            "/v1/sequences/voided/register?from=2026-12-01&to=1",
+            headers: ("Accept", "text/csv")
+        );
+        Assert.Equal(("text/csv", 2), (csv.MediaType, csv.BodyText.TrimEnd().Split('\n').Length));
+        Assert.EndsWith(",\"no, \"\"paid\"\"\"\n", csv.BodyText, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("equals", "=1+1")]
+    [InlineData("plus", "+1")]
+    [InlineData("minus", "-1")]
+    [InlineData("at", "@SUM(A1)")]
+    [InlineData("apostrophe", "'=1")]
+    public async Task The_CSV_export_escapes_formulas_reversibly(string name, string text)
+    {
+        await CreateFormattedSequenceAsync(name);
+        await PostNextNumberAsync($$"""{"date":"2026-12-31","key":"{{text}}"}""", name);
+        await _api.SendAsync("POST", $"/v1/sequences/{name}/void", $$"""{"number":1,"reason":"{{text}}"}""");
+
+        var csv = await _api.SendAsync("GET", $"/v1/sequences/{name}/register", headers: ("Accept", "text/csv"));
+        var cells = csv.BodyText.Split('\n')[1].Split(',');
+        Assert.Equal(($"'{text}", $"'{text}"), (cells[5], cells[7]));
+        Assert.Equal(text, StateMachine.CsvFormulaEscaper.Unescape(cells[5]));
+    }
+
+    [Theory]
+    [InlineData("x;=1+1", "x;'=1+1")]
+    [InlineData("x; @A1;-1", "x;' @A1;'-1")]
+    [InlineData("x;\"=1", "x;'\"=1")]
+    [InlineData("x\t+1", "x\t'+1")]
+    [InlineData("x\n=1", "x\n'=1")]
+    [InlineData("\t=1", "'\t'=1")]
+    [InlineData("x;'y", "x;''y")]
+    [InlineData("a-b; it's 1+1;", "a-b; it's 1+1;")]
+    public void A_formula_is_escaped_wherever_another_separator_would_start_a_cell(string text, string escaped)
+    {
+        Assert.Equal(escaped, StateMachine.CsvFormulaEscaper.Escape(text));
+        Assert.Equal(text, StateMachine.CsvFormulaEscaper.Unescape(escaped));
+    }
+
+    [Fact]
+    public async Task A_register_can_be_read_after_its_periods_skipped_to_very_large_numbers()
+    {
+        const string path = "/v1/sequences/large";
+        await CreateFormattedSequenceAsync("large");
+        await PostNextNumberAsync("""{"date":"2026-12-31"}""", "large");
+        await PostNextNumberAsync("""{"date":"2027-12-31"}""", "large");
+        var position = (await _api.GetAsync($"{path}/register")).GetHeader("Ordo-Position");
+        await _api.SendAsync("POST", $"{path}/archive", $$"""{"position":{{position}}}""");
+        const long last = long.MaxValue - 5;
+        var released = await _api.SendAsync(
+            "POST",
+            $"{path}/release",
+            $$"""{"above":["V-2026-{{last}}","V-2027-{{last}}"]}"""
+        );
+
+        Assert.True(released.RawResponse.IsSuccessStatusCode, released.BodyText);
+        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync($"{path}/register")).Status);
+    }
+
+    [Fact]
+    public async Task Archive_removes_multiple_pages_but_keeps_later_numbers()
+    {
+        await CreateFormattedSequenceAsync("archived");
+        await PostNextNumberAsync("""{"date":"2026-12-31","count":1000}""", "archived");
+        await PostNextNumberAsync("""{"date":"2027-12-31","count":300}""", "archived");
+        var register = await _api.GetAsync("/v1/sequences/archived/register");
+        Assert.Equal(
+            1300,
+            register.BodyJson["numbers"]!.AsArray().Select(number => (string?)number!["number"]).Distinct().Count()
+        );
+        await PostNextNumberAsync("""{"date":"2026-12-31"}""", "archived");
+        Assert.Equal(
+            (HttpStatusCode.Conflict, "register-not-empty"),
+            GetStatusAndErrorCode(await _api.DeleteAsync("/v1/sequences/archived"))
+        );
+        Assert.Equal(
+            """{"removed":1300}""",
+            (
+                await _api.SendAsync(
+                    "POST",
+                    "/v1/sequences/archived/archive",
+                    $$"""{"position":{{register.GetHeader("Ordo-Position")}}}"""
+                )
+            ).BodyText
+        );
+        Assert.Equal(
+            1001,
+            (int)
+                (await _api.GetAsync("/v1/sequences/archived/register")).BodyJson["numbers"]!.AsArray().Single()!["id"]!
+        );
+    }
+
+    [Fact]
+    public async Task Closed_period_rejects_requests_and_reports_its_closing_date()
+    {
+        await CreateFormattedSequenceAsync("closed");
+        Assert.Equal(
+            HttpStatusCode.NoContent,
+            (await _api.PutAsync("/v1/sequences/closed/periods/2026", """{"closed":true}""")).Status
+        );
+        var rejected = await PostNextNumberAsync("""{"date":"2026-12-31"}""", "closed");
+        Assert.Equal((HttpStatusCode.Conflict, "period-closed"), GetStatusAndErrorCode(rejected));
+        Assert.Contains(
+            $"closed on {DateTime.UtcNow:yyyy-}",
+            (string?)rejected.BodyJson["detail"],
+            StringComparison.Ordinal
+        );
+        Assert.Equal(
+            (HttpStatusCode.NotFound, "period-not-found"),
+            GetStatusAndErrorCode(await _api.PutAsync("/v1/sequences/closed/periods/never", """{"closed":true}"""))
+        );
+    }
+
+    [Theory]
+    [InlineData("/v1/sequences/plain/register", "not-a-register")]
+    [InlineData("/v1/sequences/nothing/register", "sequence-not-found")]
+    [InlineData("/v1/sequences/plain/register?from=x", "invalid")]
+    [InlineData("/v1/sequences/plain/register?number=1", "not-a-register")]
+    public async Task Register_read_reports_a_missing_register_or_invalid_query(string path, string code)
+    {
+        await _api.PutAsync("/v1/sequences/plain", "{}");
+        Assert.Equal(code, (await _api.GetAsync(path)).ErrorCode);
+    }
+
+    [Theory]
+    [InlineData("""{"format":"INV-{yyyy}"}""", "needs {id}")]
+    [InlineData("""{"format":"INV-{id}","period":"year"}""", "need {yyyy}")]
+    [InlineData("""{"format":"INV-{id}","period":"week"}""", "year, month or day")]
+    [InlineData("""{"format":"{yyyy}-{id}","period":"year","yearBegins":"02-29"}""", "29th of February")]
+    [InlineData("""{"format":"{yyyy}-{id}","period":"year","starts":{"2026-12":5}}""", "'2026-12' is no period")]
+    [InlineData("""{"format":"{id}","step":10}""", "leave out step")]
+    [InlineData("""{"period":"year"}""", "need a format")]
+    public async Task Rejects_an_invalid_format_with_the_reason(string body, string expectedDetail)
+    {
+        var response = await _api.PutAsync("/v1/sequences/formats", body);
+        Assert.Equal(HttpStatusCode.BadRequest, response.Status);
+        Assert.Contains(expectedDetail, (string?)response.BodyJson["detail"], StringComparison.Ordinal);
+    }
+
+    private Task<TestHttpResponse> CreateFormattedSequenceAsync(string name) =>
+        _api.PutAsync($"/v1/sequences/{name}", """{"format":"V-{yyyy}-{id}","period":"year"}""");
+
+    private Task<TestHttpResponse> PostNextNumberAsync(string body, string name = "invoices") =>
+        _api.SendAsync("POST", $"/v1/sequences/{name}/next", body);
+
+    private Task<TestHttpResponse> VoidNumberAsync(string number) =>
+        _api.SendAsync("POST", "/v1/sequences/voided/void", $$"""{"number":{{number}},"reason":"no, \"paid\""}""");
+
+    private static (HttpStatusCode Status, string? Code) GetStatusAndErrorCode(TestHttpResponse response) =>
+        (response.Status, response.ErrorCode);
+}

@@ -1,0 +1,121 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Ordo.Client;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Metrics;
+
+/// <summary>One trace leads from the program that asks to the flush that makes its ids last.</summary>
+public sealed class DistributedTracingTests : IAsyncLifetime
+{
+    private readonly TestCluster _cluster = new(3);
+    private readonly ConcurrentQueue<Activity> _completedSpans = [];
+    private readonly ActivityTraceId _traceId = ActivityTraceId.CreateRandom();
+    private readonly Activity _rootActivity = new("test");
+    private readonly ActivityListener _activityListener;
+
+    public DistributedTracingTests()
+    {
+        _rootActivity.SetParentId(_traceId, ActivitySpanId.CreateRandom(), ActivityTraceFlags.Recorded);
+        _activityListener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name is "Ordo" or "Microsoft.AspNetCore" or OrdoClientTelemetry.Name,
+            Sample = (ref options) =>
+                options.Parent.TraceId == _traceId
+                    ? ActivitySamplingResult.AllDataAndRecorded
+                    : ActivitySamplingResult.None, // Other tests run beside.
+            ActivityStopped = span =>
+            {
+                // A listener also receives the spans that the listeners of other tests have sampled.
+                if (span.TraceId == _traceId)
+                {
+                    _completedSpans.Enqueue(span);
+                }
+            },
+        };
+        ActivitySource.AddActivityListener(_activityListener);
+    }
+
+    public async ValueTask InitializeAsync()
+    {
+        await Task.WhenAll(_cluster.MemberConfigEntries.Select(member => _cluster.StartMemberAsync(member.Id)));
+        await _cluster.CreateApiClient(1).PostAsync("/v1/sequences/warm/next"); // There is a leader.
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _activityListener.Dispose();
+        _rootActivity.Dispose();
+        await _cluster.DisposeAsync();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task Client_propagates_its_trace_context_to_the_member(int memberId)
+    {
+        await using var client = new OrdoClient(
+            new OrdoClientOptions
+            {
+                Endpoints = [$"http://127.0.0.1:{_cluster.MemberConfigEntries[memberId - 1].ApiPort}"],
+            }
+        );
+        _rootActivity.Start();
+        await client.GetSequence("traced").NextAsync(cancellationToken: TestContext.Current.CancellationToken);
+        _rootActivity.Stop();
+        var clientSpan = Assert.Single(_completedSpans, span =>
+            span is { OperationName: "ordo.next", Kind: ActivityKind.Client }
+        );
+        var commandSpan = Assert.Single(_completedSpans, span =>
+            span is { OperationName: "ordo.next", Kind: ActivityKind.Server }
+        );
+        Assert.Equal((clientSpan.SpanId, memberId), (commandSpan.ParentSpanId, commandSpan.GetTagItem("ordo.member")));
+        AssertChildSpans(commandSpan);
+    }
+
+    [Fact]
+    public async Task HTTP_request_propagates_its_trace_in_the_traceparent_header()
+    {
+        var traceParent = _rootActivity.Start().Id!;
+        _rootActivity.Stop();
+        await _cluster.CreateApiClient(2).PostAsync("/v1/sequences/traced/next", ("traceparent", traceParent));
+        var commandSpan = Assert.Single(_completedSpans, span => span is { OperationName: "ordo.next" });
+        AssertChildSpans(commandSpan);
+        await Eventually.TrueAsync("the request has ended, which it does after its answer", () =>
+            _completedSpans.Any(span => span.SpanId == commandSpan.ParentSpanId)
+        );
+        Assert.Single(_completedSpans, span =>
+            span.SpanId == commandSpan.ParentSpanId
+            && span.Kind == ActivityKind.Server
+            && span.ParentSpanId == _rootActivity.SpanId
+        );
+    }
+
+    /// <remarks>The library may open its session in the same trace, which is another command.</remarks>
+    private void AssertChildSpans(Activity commandSpan)
+    {
+        var children = _completedSpans
+            .Where(span => span.ParentSpanId == commandSpan.SpanId)
+            .OrderBy(span => span.StartTimeUtc)
+            .ToList();
+        Assert.Equal(["ordo.queue", "ordo.replicate", "ordo.apply"], children.Select(span => span.OperationName));
+        var flushes = _completedSpans.Where(span => span.ParentSpanId == children[1].SpanId).ToList();
+        Assert.NotEmpty(flushes);
+        Assert.All(flushes, flush => Assert.Equal("ordo.flush", flush.OperationName));
+        Assert.All([commandSpan, .. children, .. flushes], span =>
+        {
+            Assert.Equal(_traceId, span.TraceId);
+            Assert.InRange(
+                span.StartTimeUtc,
+                commandSpan.StartTimeUtc.AddTicks(-10),
+                commandSpan.StartTimeUtc + commandSpan.Duration
+            );
+            Assert.InRange(
+                span.StartTimeUtc + span.Duration,
+                commandSpan.StartTimeUtc,
+                commandSpan.StartTimeUtc + commandSpan.Duration + TimeSpan.FromTicks(10)
+            );
+        });
+    }
+}

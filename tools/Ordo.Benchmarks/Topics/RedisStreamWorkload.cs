@@ -1,0 +1,99 @@
+using System.Diagnostics;
+using Ordo.Cli.Bench;
+using Ordo.Cli.Local;
+using Ordo.CommandLine;
+using StackExchange.Redis;
+
+namespace Ordo.Benchmarks.Topics;
+
+/// <summary>
+/// One Redis that flushes each write (<c>appendfsync always</c>), with a stream of messages of 100 bytes (XADD).
+/// </summary>
+internal sealed class RedisStreamWorkload : IBenchmarkWorkload, IAsyncDisposable
+{
+    private static readonly byte[] MessagePayload = new byte[100];
+
+    private readonly Process _serverProcess;
+    private readonly ConnectionMultiplexer _connection;
+    private readonly IDatabase _database;
+    private int _runCount;
+    private long _messageCount;
+
+    private RedisStreamWorkload(Process server, ConnectionMultiplexer connection)
+    {
+        _serverProcess = server;
+        _connection = connection;
+        _database = connection.GetDatabase();
+    }
+
+    public int MemberCount => 1;
+
+    /// <summary>Starts a server over a directory.</summary>
+    /// <exception cref="CommandException">It is not installed, or does not answer.</exception>
+    public static async Task<RedisStreamWorkload> StartAsync(string directory)
+    {
+        var port = ClusterPorts.FindFreeBasePort(1);
+        Directory.CreateDirectory(directory);
+        try
+        {
+            var server = Process.Start(
+                new ProcessStartInfo(
+                    "redis-server",
+                    [
+                        "--port",
+                        $"{port}",
+                        "--bind",
+                        "127.0.0.1",
+                        "--dir",
+                        directory,
+                        "--appendonly",
+                        "yes",
+                        "--appendfsync",
+                        "always",
+                        "--save",
+                        "",
+                    ]
+                )
+                {
+                    UseShellExecute = false,
+                    RedirectStandardOutput = true,
+                }
+            )!;
+            server.OutputDataReceived += static (_, _) => { };
+            server.BeginOutputReadLine();
+            return new RedisStreamWorkload(
+                server,
+                await ConnectionMultiplexer.ConnectAsync($"127.0.0.1:{port},connectRetry=20,connectTimeout=1000")
+            );
+        }
+        catch (Exception failure) when (failure is System.ComponentModel.Win32Exception or RedisConnectionException)
+        {
+            throw new CommandException($"redis-server cannot be used (package redis-server): {failure.Message}");
+        }
+    }
+
+    public Task<int> FindLeaderIndexAsync(CancellationToken stop) => Task.FromResult(0);
+
+    public void RestartIdNumberingForNewRun()
+    {
+        _runCount++;
+        _messageCount = 0;
+    }
+
+    public async ValueTask<long> RequestIdsAsync(int member)
+    {
+        await _database.StreamAddAsync($"bench-{_runCount}", "m", MessagePayload);
+        return Interlocked.Increment(ref _messageCount); // Redis names messages by time: that each came once is not checked.
+    }
+
+    public MemberResourceUsage GetTotalMemberResourceUsage() =>
+        new(null, MemberResourceUsage.SumProcessCpuTime([_serverProcess.Id]), null);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _connection.DisposeAsync();
+        _serverProcess.Kill();
+        await _serverProcess.WaitForExitAsync();
+        _serverProcess.Dispose();
+    }
+}
