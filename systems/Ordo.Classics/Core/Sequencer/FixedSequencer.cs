@@ -9,7 +9,7 @@ namespace Ordo.Classics.Core.Sequencer;
 // server holds numbers back in a priority queue and delivers them in order. In this system a request has no content, so
 // its sequence number, called the ID, is the whole message.
 //
-// The paper assumes reliable channels. ServerProgress provides them by resending what a server has missed.
+// The paper assumes reliable channels. ServerDeliveryProgress provides them by resending what a server has missed.
 
 /// <summary>The sequencer. It numbers requests, broadcasts the IDs, and answers the clients.</summary>
 internal sealed class SequencerNode : INode<SequencerMessage>
@@ -183,7 +183,7 @@ internal sealed class SequencerNode : INode<SequencerMessage>
         }
 
         // Uniqueness does not depend on this write. It saves the acknowledgments, so that a restart resends only the
-        // IDs that were in flight. See ServerProgress for why duplicates are worth avoiding.
+        // IDs that were in flight. See ServerDeliveryProgress for why duplicates are worth avoiding.
         if (_lastRespondedId > previousRespondedId)
         {
             PersistState(effects);
