@@ -13,7 +13,7 @@ namespace Ordo.Client;
 /// It connects with the first call, to one member, finds the others by itself, and goes on with another one when that
 /// fails; what was under way then is asked again within its session, so that it is done once.
 /// </remarks>
-public sealed class OrdoClient : IOrdoClient, IReplicaRegistryProvider, IDisposable
+public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDisposable
 {
     private readonly ClientSettings _settings;
     private readonly RequestPool _requestPool = new();
@@ -49,9 +49,9 @@ public sealed class OrdoClient : IOrdoClient, IReplicaRegistryProvider, IDisposa
     internal SessionStreamPool StreamPool { get; }
     internal UnaryCallInvoker UnaryInvoker { get; }
     internal SessionWriteInvoker WriteInvoker { get; }
-    internal ReplicaRegistry Replicas { get; } = new();
+    internal ReplicaHealthTracker Replicas { get; } = new();
 
-    ReplicaRegistry IReplicaRegistryProvider.Replicas => Replicas;
+    ReplicaHealthTracker IReplicaHealthTrackerProvider.ReplicaHealth => Replicas;
 
     /// <inheritdoc/>
     public ISequence GetSequence(string name, bool mustExist = false)

@@ -308,7 +308,7 @@ internal static class BenchmarkCommands
                     stop
                 );
                 Console.Out.WriteLine(
-                    $"{ids} distinct IDs, {perSecond:F0} per second. Servers were skipped {sequencer.ServerSkipCount} times."
+                    $"{ids} distinct IDs, {perSecond:F0} per second. Servers were skipped {sequencer.SkippedServerCount} times."
                 );
                 return 0;
             }

@@ -17,7 +17,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private readonly ChildProcess _process;
-    private int _serverSkipCount;
+    private int _skippedServerCount;
 
     public SequencerProcess(int servers, bool useSeparateProcesses)
     {
@@ -46,7 +46,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
             }
             else if (line.EndsWith("Clients no longer wait for it.", StringComparison.Ordinal))
             {
-                Interlocked.Increment(ref _serverSkipCount);
+                Interlocked.Increment(ref _skippedServerCount);
             }
         });
     }
@@ -54,7 +54,7 @@ internal sealed class SequencerProcess : IAsyncDisposable
     public HostAndPort Address { get; }
 
     /// <summary>How often the sequencer has skipped a server. A valid measurement has no skips.</summary>
-    public int ServerSkipCount => Volatile.Read(ref _serverSkipCount);
+    public int SkippedServerCount => Volatile.Read(ref _skippedServerCount);
 
     /// <summary>Waits until the sequencer accepts connections, and returns how long its start took.</summary>
     public async Task<TimeSpan> WaitUntilReadyAsync(CancellationToken stop)

@@ -12,7 +12,9 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
     )
     {
         var cluster = await CheckClusterAsync(context, cancellationToken).ConfigureAwait(false);
-        return await ReplicaRegistry.CombineClientAndReplicaHealthAsync(client, cluster, context).ConfigureAwait(false);
+        return await ReplicaHealthTracker
+            .CombineClientAndReplicaHealthAsync(client, cluster, context)
+            .ConfigureAwait(false);
     }
 
     private async Task<HealthCheckResult> CheckClusterAsync(

@@ -35,7 +35,7 @@ internal sealed partial class Replica<TState>(
     private readonly CommandDispatcher<TState> _dispatcher = CommandDispatcher<TState>.Create();
     private readonly CheckpointCodec<TState> _checkpointCodec = new(serializer);
     private readonly StoredResultCache _resultCache = CreateResultCache(options);
-    private readonly ReplicaRegistry? _registry = (topic as IReplicaRegistryProvider)?.Replicas;
+    private readonly ReplicaHealthTracker? _registry = (topic as IReplicaHealthTrackerProvider)?.ReplicaHealth;
     private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingResultsByCommandId = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _appliedOffsetWaiters = new();
     private readonly CheckpointScheduler _checkpointScheduler = new(topic, options, IsUnderTest(topic));
@@ -106,7 +106,7 @@ internal sealed partial class Replica<TState>(
     {
         if (_applyLoopTask.IsCompleted)
         {
-            _registry?.Add(this);
+            _registry?.AddHealthCheck(this);
             _applyLoopTask = DetachedExecutionContext.RunAsync(() => RunApplyLoopAsync(_disposeTokenSource.Token));
         }
 
@@ -153,7 +153,7 @@ internal sealed partial class Replica<TState>(
     {
         if (!_disposeTokenSource.IsCancellationRequested)
         {
-            _registry?.Remove(this);
+            _registry?.RemoveHealthCheck(this);
             await _disposeTokenSource.CancelAsync().ConfigureAwait(false);
             await _applyLoopTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             FailPendingCommands(
@@ -163,7 +163,8 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    private static bool IsUnderTest(ITopic topic) => topic is IReplicaRegistryProvider { Replicas.IsUnderTest: true };
+    private static bool IsUnderTest(ITopic topic) =>
+        topic is IReplicaHealthTrackerProvider { ReplicaHealth.IsUnderTest: true };
 
     private static StoredResultCache CreateResultCache(ReplicaOptions options)
     {

@@ -9,11 +9,13 @@ namespace Ordo.Client;
 /// <summary>
 /// One topic of a cluster over gRPC. Messages travel with the client's requests for ids, in the same frames.
 /// </summary>
-internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist) : ITopic, IReplicaRegistryProvider
+internal sealed class RemoteTopic(OrdoClient client, string name, bool mustExist)
+    : ITopic,
+        IReplicaHealthTrackerProvider
 {
     public string Name => name;
 
-    public ReplicaRegistry Replicas => client.Replicas;
+    public ReplicaHealthTracker ReplicaHealth => client.Replicas;
 
     public ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,

@@ -9,16 +9,16 @@ namespace Ordo.Server.Embedded;
 /// </summary>
 internal sealed class InProcessClient(IInProcessMember member, Func<TimeSpan> timeout, TimeProvider time)
     : IOrdoClient,
-        IReplicaRegistryProvider,
+        IReplicaHealthTrackerProvider,
         IDisposable
 {
     private readonly InProcessInvoker _invoker = new(member, timeout, time);
 
-    public ReplicaRegistry Replicas => _invoker.Replicas;
+    public ReplicaHealthTracker ReplicaHealth => _invoker.Replicas;
 
     /// <summary>Creates a client whose replicas checkpoint early and stop if their state cannot be saved.</summary>
     public static InProcessClient ForTests(IInProcessMember member, TimeSpan timeout) =>
-        new(member, () => timeout, TimeProvider.System) { Replicas = { IsUnderTest = true } };
+        new(member, () => timeout, TimeProvider.System) { ReplicaHealth = { IsUnderTest = true } };
 
     public ISequence GetSequence(string name, bool mustExist = false)
     {

@@ -28,7 +28,7 @@ internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> t
 
     private volatile bool _isClosed;
 
-    public ReplicaRegistry Replicas { get; } = new();
+    public ReplicaHealthTracker Replicas { get; } = new();
 
     public void Close() => _isClosed = true;
 

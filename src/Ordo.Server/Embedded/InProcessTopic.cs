@@ -10,11 +10,11 @@ namespace Ordo.Server.Embedded;
 /// <summary>A topic of a member in the same process.</summary>
 internal sealed class InProcessTopic(InProcessInvoker invoker, string name, bool mustExist)
     : ITopic,
-        IReplicaRegistryProvider
+        IReplicaHealthTrackerProvider
 {
     public string Name => name;
 
-    public ReplicaRegistry Replicas => invoker.Replicas;
+    public ReplicaHealthTracker ReplicaHealth => invoker.Replicas;
 
     public ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,

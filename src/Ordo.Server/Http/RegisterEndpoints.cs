@@ -278,7 +278,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         var body = (number, reason);
         var isValid = JsonObjectReader.TryRead(json, ["number", "reason"], TryReadVoidNumberProperty, ref body);
         command = new VoidNumberCommand(name, body.number, body.reason);
-        return CheckNoValidationError(
+        return IsValidOrCreateProblem(
             isValid
                 ? command.Validate()
                 : "The body must be a JSON object with number, as it is printed or its id, and reason, a text.",
@@ -314,7 +314,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         bool? closed = null;
         var isValid = JsonObjectReader.TryRead(json, ["closed"], TryReadBooleanProperty, ref closed) && closed.HasValue;
         command = new ClosePeriodCommand(name, period, closed ?? true);
-        return CheckNoValidationError(
+        return IsValidOrCreateProblem(
             isValid ? command.Validate() : "The body must be a JSON object with closed, true or false.",
             out problem
         );
@@ -342,7 +342,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         var isValid =
             JsonObjectReader.TryRead(json, ["position", "period"], TryReadArchiveProperty, ref command)
             && command.ArchivedUpToLogPosition > 0;
-        return CheckNoValidationError(
+        return IsValidOrCreateProblem(
             isValid
                 ? command.Validate()
                 : $"The body must be a JSON object with position, the {LogPositionHeader} of the register that was archived, and at most period, the only one that was.",
@@ -364,7 +364,7 @@ internal sealed class RegisterEndpoints(HttpFrontEnd frontEnd)
         return isText;
     }
 
-    private static bool CheckNoValidationError(string? error, out HttpProblem problem)
+    private static bool IsValidOrCreateProblem(string? error, out HttpProblem problem)
     {
         problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;

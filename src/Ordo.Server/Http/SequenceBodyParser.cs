@@ -43,7 +43,7 @@ internal static class SequenceBodyParser
         var body = new SequenceRequestBody(Start: 1, Step: 1);
         var isValid = json.IsEmpty || JsonObjectReader.TryRead(json, CreatePropertyNames, TryReadProperty, ref body);
         command = body.ToCommand(name);
-        return CheckNoValidationError(
+        return IsValidOrCreateProblem(
             isValid ? body.Validate() ?? command.Validate() : InvalidCreateBodyMessage,
             out problem
         );
@@ -63,10 +63,10 @@ internal static class SequenceBodyParser
         command = body.Format is { } format
             ? new SetFormatCommand(name, format)
             : new SetKeyRetentionCommand(name, body.KeyRetentionMs ?? 0);
-        return CheckNoValidationError(isValid ? command.Validate() : InvalidUpdateBodyMessage, out problem);
+        return IsValidOrCreateProblem(isValid ? command.Validate() : InvalidUpdateBodyMessage, out problem);
     }
 
-    private static bool CheckNoValidationError(string? error, out HttpProblem problem)
+    private static bool IsValidOrCreateProblem(string? error, out HttpProblem problem)
     {
         problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;

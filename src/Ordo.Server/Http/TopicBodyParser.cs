@@ -44,7 +44,7 @@ internal static class TopicBodyParser
                 AllowRewind: true,
                 next?.TopicId ?? 0
             );
-            return CheckNoValidationError(
+            return IsValidOrCreateProblem(
                 isValid
                     ? TopicRules.ValidateOffset(command.NextOffset) ?? command.Validate()
                     : InvalidConsumerBodyMessage,
@@ -63,7 +63,7 @@ internal static class TopicBodyParser
         var isValid =
             json.IsEmpty
             || JsonObjectReader.TryRead(json, RetentionPropertyNames, TryReadRetentionProperty, ref command);
-        return CheckNoValidationError(isValid ? command.Validate() : InvalidRetentionBodyMessage, out problem);
+        return IsValidOrCreateProblem(isValid ? command.Validate() : InvalidRetentionBodyMessage, out problem);
     }
 
     private static bool TryReadNextCursorProperty(int index, in Utf8JsonReader reader, ref TopicCursor? next)
@@ -82,7 +82,7 @@ internal static class TopicBodyParser
         return next.HasValue;
     }
 
-    private static bool CheckNoValidationError(string? error, out HttpProblem problem)
+    private static bool IsValidOrCreateProblem(string? error, out HttpProblem problem)
     {
         problem = error is null ? default : HttpProblem.Invalid(error);
         return error is null;

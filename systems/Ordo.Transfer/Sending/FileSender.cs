@@ -33,7 +33,7 @@ internal sealed class FileSender(
         {
             if (isStopAndWait)
             {
-                SendWithStopAndWait(items, stop);
+                SendFilesWithStopAndWait(items, stop);
             }
             else if (options.EncryptionKey is not null)
             {
@@ -41,7 +41,7 @@ internal sealed class FileSender(
             }
             else
             {
-                SendWithModeNegotiation(items, options, stop);
+                SendFilesWithModeNegotiation(items, options, stop);
             }
         }
         catch (CommandException exception)
@@ -60,7 +60,7 @@ internal sealed class FileSender(
         _resultPrinter.ReportErrorsAndThrowIfAny();
     }
 
-    private void SendWithStopAndWait(IReadOnlyList<SendItem> items, CancellationToken stop)
+    private void SendFilesWithStopAndWait(IReadOnlyList<SendItem> items, CancellationToken stop)
     {
         if (items.FirstOrDefault(item => item.IsTooLongForStopAndWait) is { } tooLong)
         {
@@ -81,7 +81,11 @@ internal sealed class FileSender(
     /// <summary>
     /// Begins as a classic sender that shows it could do more; if the server can, too, all files go by the fast mode.
     /// </summary>
-    private void SendWithModeNegotiation(IReadOnlyList<SendItem> items, FastSendOptions options, CancellationToken stop)
+    private void SendFilesWithModeNegotiation(
+        IReadOnlyList<SendItem> items,
+        FastSendOptions options,
+        CancellationToken stop
+    )
     {
         var stopAndWait = CreateStopAndWaitBatchSender();
         var next = 0;

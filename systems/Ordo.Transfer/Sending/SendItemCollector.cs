@@ -74,7 +74,7 @@ internal static class SendItemCollector
             };
             var items = Directory
                 .EnumerateFiles(path, "*", enumerationOptions)
-                .Where(CheckRegularFileOrWarn)
+                .Where(IsRegularFileOrWarn)
                 .Order(StringComparer.Ordinal)
                 .Select(file => new SendItem(
                     file,
@@ -107,7 +107,7 @@ internal static class SendItemCollector
     }
 
     /// <summary>Whether something in a folder is sent; what is not is named.</summary>
-    private static bool CheckRegularFileOrWarn(string path)
+    private static bool IsRegularFileOrWarn(string path)
     {
         var isRegular = IsRegularFile(path);
         if (!isRegular)

@@ -44,7 +44,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
                     @"""    SERVER: ERROR: FILE 'file.txt' DOESN'T EXIST\n""",
                     @"""SERVER: ERROR: FILE 'file.txt' NOT IN FILESYSTEM AT THIS TIME""",
                 ],
-                await SendWithPythonClientAsync(
+                await SendCommandsWithPythonClientAsync(
                     server,
                     "create file.txt",
                     "append file.txt Lorem ipsum  dolor sit amet",
@@ -64,7 +64,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     public async Task Cluster_survives_a_killed_leader_which_catches_up_after_its_restart()
     {
         await StartServersAndWaitUntilReadyAsync(0, 1, 2);
-        await SendWithPythonClientAsync(0, "create a", "append a one");
+        await SendCommandsWithPythonClientAsync(0, "create a", "append a one");
         var leader = _serverProcesses[0]!.OutputLines.Last(IsNewLeaderLine)[^1] - '0';
         int[] survivors = [(leader + 1) % 3, (leader + 2) % 3];
 
@@ -82,7 +82,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         await WaitForEqualHistoryFilesAsync(0, 1, 2);
         Assert.Equal(
             [@"""SERVER: READING FILE 'a':\none\n""", @"""SERVER: READING FILE 'b':\n"""],
-            await SendWithPythonClientAsync(leader, "read a", "read b")
+            await SendCommandsWithPythonClientAsync(leader, "read a", "read b")
         );
         Assert.Matches(@"^create a \d+ \d+\nappend a one \d+ \d+\ncreate b \d+ \d+\n", ReadHistoryFile(leader));
     }
@@ -153,7 +153,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     public async Task Cluster_recovers_after_all_servers_are_killed_and_one_is_wiped()
     {
         await StartServersAndWaitUntilReadyAsync(0, 1, 2);
-        await SendWithPythonClientAsync(0, "create a", "append a one");
+        await SendCommandsWithPythonClientAsync(0, "create a", "append a one");
         await WaitForEqualHistoryFilesAsync(0, 1, 2);
         await Task.WhenAll(_serverProcesses.Select(server => server!.KillAndWaitAsync()));
         DeleteDataDirectories(2);
@@ -161,11 +161,11 @@ public sealed class FileServerProcessTests : IAsyncDisposable
         await StartServersAndWaitUntilReadyAsync(0);
         Assert.Equal(
             [@"""SERVER: READING FILE 'a':\none\n""", @"""    SERVER: ERROR: NO QUORUM, 'create b' NOT COMMITTED\n"""],
-            await SendWithPythonClientAsync(0, "read a", "create b")
+            await SendCommandsWithPythonClientAsync(0, "read a", "create b")
         );
 
         await StartServersAndWaitUntilReadyAsync(1, 2);
-        Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendWithPythonClientAsync(2, "read a"));
+        Assert.Equal([@"""SERVER: READING FILE 'a':\none\n"""], await SendCommandsWithPythonClientAsync(2, "read a"));
         Assert.Equal(ReadHistoryFile(0), File.ReadAllText(_tempFolder["server_2.history.old1"]));
     }
 
@@ -257,7 +257,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
 
         Assert.Equal(
             [@"""SERVER: READING FILE 'replayed':\n""", @"""    SERVER: ERROR: OUTCOME UNKNOWN, 'create a'\n"""],
-            await SendWithPythonClientAsync(0, "read replayed", "create a")
+            await SendCommandsWithPythonClientAsync(0, "read replayed", "create a")
         );
         await AssertPeerReceivedMessagesAsync(
             peer,
@@ -307,7 +307,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
                     @"""    SERVER: ERROR: INVALID COMMAND 'format c:'\n""",
                     @"""    SERVER: ERROR: INVALID COMMAND ''\n""",
                 ],
-                await SendWithPythonClientAsync(0, "format c:", $"append a {new string('x', 100_000)}")
+                await SendCommandsWithPythonClientAsync(0, "format c:", $"append a {new string('x', 100_000)}")
             );
             await StartServersAndWaitUntilReadyAsync(2);
             await CreateFileOnServerWithRetryAsync(2, "b");
@@ -524,7 +524,7 @@ public sealed class FileServerProcessTests : IAsyncDisposable
     }
 
     /// <summary>Sends commands with the Python client, and returns the responses as Python string literals.</summary>
-    private async Task<IReadOnlyList<string>> SendWithPythonClientAsync(int server, params string[] commands)
+    private async Task<IReadOnlyList<string>> SendCommandsWithPythonClientAsync(int server, params string[] commands)
     {
         await using var client = Python.StartScript("Files/files_client.py", []);
         await client.WriteAndCloseInputAsync(

@@ -49,7 +49,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         );
     }
 
-    public IdempotencyKeyInfo? FindIdempotencyKey(string name, string key) =>
+    public IdempotencyKeyInfo? FindIdempotencyKeyInfo(string name, string key) =>
         Sequences.TryGetValue(name, out var sequence)
         && sequence.ResponsesByIdempotencyKey.TryGetValue(key, out var stored)
             ? new IdempotencyKeyInfo(

@@ -96,7 +96,7 @@ public sealed class ReferenceStateModelTests
         CommandResult? foundResponse = state.TryGetStoredSessionResult(session, number, out var response)
             ? response
             : null;
-        Assert.True(model.FindIdempotencyKey(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
+        Assert.True(model.FindIdempotencyKeyInfo(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
         Assert.True(
             model.FindStoredSessionResult(session, number) == foundResponse,
             $"{context}: answer {session}/{number} is {foundResponse}"

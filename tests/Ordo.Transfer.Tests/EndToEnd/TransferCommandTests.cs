@@ -30,7 +30,7 @@ public sealed class TransferCommandTests : IDisposable
         await using var receiver = await StartReceiverAsync(port);
         foreach (var size in new[] { 0, 1, 1015, 1016, 1017, 5000, 300_000 })
         {
-            await SendWithPythonClientAsync(port, CreateRandomFile($"{size}", size), $"f{size}");
+            await SendFileWithPythonClientAsync(port, CreateRandomFile($"{size}", size), $"f{size}");
             Assert.Equal(
                 File.ReadAllBytes(_sourceFolder[$"{size}"]),
                 File.ReadAllBytes(_destinationFolder[$"f{size}"])
@@ -38,8 +38,8 @@ public sealed class TransferCommandTests : IDisposable
         }
 
         File.WriteAllText(_sourceFolder["bars"], string.Concat(Enumerable.Repeat(" | ", 3000)));
-        await SendWithPythonClientAsync(port, _sourceFolder["bars"], "a | b");
-        await SendWithPythonClientAsync(port, _sourceFolder["bars"], "a | b");
+        await SendFileWithPythonClientAsync(port, _sourceFolder["bars"], "a | b");
+        await SendFileWithPythonClientAsync(port, _sourceFolder["bars"], "a | b");
         Assert.Equal(File.ReadAllText(_sourceFolder["bars"]), File.ReadAllText(_destinationFolder["a | b.1"]));
 
         Assert.Equal(0, await receiver.InterruptAndWaitAsync());
@@ -61,7 +61,7 @@ public sealed class TransferCommandTests : IDisposable
 
         await Task.WhenAll(
             names.Select(name =>
-                SendWithPythonClientAsync(port, CreateRandomFile(name, name == "f0" ? 10_000_000 : 200_000), name)
+                SendFileWithPythonClientAsync(port, CreateRandomFile(name, name == "f0" ? 10_000_000 : 200_000), name)
             )
         );
 
@@ -378,7 +378,7 @@ public sealed class TransferCommandTests : IDisposable
 
     private static string AllocatePort() => $"{TestPortAllocator.AllocateUdp()}";
 
-    private static async Task SendWithPythonClientAsync(string port, string path, string name)
+    private static async Task SendFileWithPythonClientAsync(string port, string path, string name)
     {
         await using var client = TransferProcessLauncher.StartPythonPeer("client", $"127.0.0.1:{port}", path, name);
         var (exitCode, output, errors) = await client.WaitForResultAsync();

@@ -25,7 +25,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     {
         if (!_isRegisterCreated)
         {
-            SendWithoutRetry(
+            SendCommandWithoutRetry(
                 new CreateRegisterCommand(
                     RegisterName,
                     "INV-{yyyy}-{id:000}",
@@ -41,7 +41,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
         {
             case < 2 when _issuedNumbers.Count > 0:
                 var (command, text) = _issuedNumbers[Random.Next(_issuedNumbers.Count)];
-                SendWithoutRetry(
+                SendCommandWithoutRetry(
                     new VoidNumberCommand(RegisterName, text, "paid elsewhere"),
                     _ => { },
                     continuation: () => IssueNumbersWithRetries(command, startPosition: 0)
@@ -60,11 +60,11 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                 ReadAndArchiveNumbers();
                 break;
             case 4 when Random.NextBool(0.2):
-                SendWithoutRetry(
+                SendCommandWithoutRetry(
                     new ClosePeriodCommand(RegisterName, "2026"),
                     _ => { },
                     continuation: () =>
-                        SendWithoutRetry(new ClosePeriodCommand(RegisterName, "2026", IsClosed: false), _ => { })
+                        SendCommandWithoutRetry(new ClosePeriodCommand(RegisterName, "2026", IsClosed: false), _ => { })
                 );
                 break;
             default:
@@ -174,8 +174,11 @@ internal sealed class DocumentNumberingClient : SimulatedClient
         });
     }
 
-    private void SendWithoutRetry(Command command, Action<CommandResult> onResult, Action? continuation = null) =>
-        SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
+    private void SendCommandWithoutRetry(
+        Command command,
+        Action<CommandResult> onResult,
+        Action? continuation = null
+    ) => SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed)
             {

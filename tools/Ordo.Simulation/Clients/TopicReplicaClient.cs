@@ -27,7 +27,10 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             var text = TopicOffsetChecker.DecodeMessageText(message.Data);
             if (text[0] == '!' && !message.IsSkippedByReplicas)
             {
-                SendWithoutRetry(new SkipMessageCommand(TopicName, message.Offset, page.TopicId), ScheduleNextRequest);
+                SendCommandWithoutRetry(
+                    new SkipMessageCommand(TopicName, message.Offset, page.TopicId),
+                    ScheduleNextRequest
+                );
                 return;
             }
 
@@ -58,7 +61,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         if (part < CheckpointPartCount)
         {
             var bytes = BitConverter.GetBytes(_stateHash).AsMemory(part * sizeof(uint), sizeof(uint));
-            SendWithoutRetry(new CheckpointPartCommand(TopicName, uploadId, part, bytes), () =>
+            SendCommandWithoutRetry(new CheckpointPartCommand(TopicName, uploadId, part, bytes), () =>
                 SaveCheckpoint(uploadId, part + 1)
             );
             return;
@@ -66,7 +69,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
 
         // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has
         // seen.
-        SendWithoutRetry(
+        SendCommandWithoutRetry(
             new SealCheckpointCommand(
                 TopicName,
                 uploadId,
@@ -77,12 +80,15 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             () =>
             {
                 World.Counters.CheckpointsSaved++;
-                SendWithoutRetry(new SetTopicCommand(TopicName, PickRetention(), IsUpdate: true), ScheduleNextRequest);
+                SendCommandWithoutRetry(
+                    new SetTopicCommand(TopicName, PickRetention(), IsUpdate: true),
+                    ScheduleNextRequest
+                );
             }
         );
     }
 
-    private void SendWithoutRetry(Command command, Action onSuccess) =>
+    private void SendCommandWithoutRetry(Command command, Action onSuccess) =>
         SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok)

@@ -85,7 +85,7 @@ internal sealed class CommandGenerator
             (5, _ => GenerateCreateRegister()),
             (8, _ => new SetFormatCommand(PickRegisterName(), PickNumberFormat())),
             (16, _ => GenerateIssueNumbers()),
-            (10, GenerateVoidLastNumber),
+            (10, GenerateVoidLastNumberCommand),
             (3, state =>
                 GenerateRegisterPeriodCommand(state, (name, period) =>
                     new ClosePeriodCommand(name, period, _random.NextBool(0.5))
@@ -279,7 +279,7 @@ internal sealed class CommandGenerator
     /// <summary>
     /// Voids the newest number of a period. A period without valid numbers can still change its format.
     /// </summary>
-    private VoidNumberCommand GenerateVoidLastNumber(OrdoState state)
+    private VoidNumberCommand GenerateVoidLastNumberCommand(OrdoState state)
     {
         var (name, date) = PickRegisterAndDate();
         var register = state.Registers.DescribeRegister(name);

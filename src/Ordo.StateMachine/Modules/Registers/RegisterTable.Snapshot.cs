@@ -53,7 +53,7 @@ public sealed partial class RegisterTable
         result = default;
         if (
             command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
-            || !_sequences.TryFindIdempotencyKey(issue.RegisterName, key, timeMs, out var sequence, out var record)
+            || !_sequences.TryFindIdempotencyRecord(issue.RegisterName, key, timeMs, out var sequence, out var record)
             || sequence.NumberRegister is not { } register
             || record.ReadFields().Request.IdCount != issue.Count
         )

@@ -75,7 +75,7 @@ public sealed partial class RegisterTable : IStateMachineModule
         var sequence = _sequences.Find(request.RegisterName);
         if (
             sequence?.NumberRegister is { } existingRegister
-            && TryFindIdempotencyKey(sequence, request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
+            && TryFindIdempotencyRecord(sequence, request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
         )
         {
             return CreateReplayedResult(existingRegister, keyRecord, request.Count);
@@ -313,7 +313,7 @@ public sealed partial class RegisterTable : IStateMachineModule
         }
 
         if (
-            TryFindIdempotencyKey(sequence, number.IdempotencyKey, context.ClusterTimeMs, out var record)
+            TryFindIdempotencyRecord(sequence, number.IdempotencyKey, context.ClusterTimeMs, out var record)
             && IsNumberIssuedUnderIdempotencyKey(record, register, period, id)
         )
         {
@@ -547,7 +547,7 @@ public sealed partial class RegisterTable : IStateMachineModule
             NumberTemplate = template,
         };
 
-    private static bool TryFindIdempotencyKey(
+    private static bool TryFindIdempotencyRecord(
         Sequence sequence,
         ReadOnlySpan<byte> key,
         long timeMs,

@@ -309,7 +309,7 @@ public sealed partial class SequenceTable : IStateMachineModule
     public bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info)
     {
         info = default;
-        if (!TryFindIdempotencyKey(name, key, timeMs, out var sequence, out var record))
+        if (!TryFindIdempotencyRecord(name, key, timeMs, out var sequence, out var record))
         {
             return false;
         }
@@ -335,7 +335,7 @@ public sealed partial class SequenceTable : IStateMachineModule
         result = default;
         if (
             command is not NextIdsCommand { IdempotencyKey: { } key } next
-            || !TryFindIdempotencyKey(next.Name, key, timeMs, out var sequence, out var record)
+            || !TryFindIdempotencyRecord(next.Name, key, timeMs, out var sequence, out var record)
             || record.ReadFields().Request != new RequestFingerprint(next.Count, next.CreateIfMissing)
         )
         {
@@ -565,7 +565,7 @@ public sealed partial class SequenceTable : IStateMachineModule
 
     internal Sequence? Find(string name) => _byName.TryGet(name, out var sequence) ? sequence : null;
 
-    internal bool TryFindIdempotencyKey(
+    internal bool TryFindIdempotencyRecord(
         string name,
         string key,
         long timeMs,

@@ -20,7 +20,7 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
     /// <summary>
     /// A refusal bears no seal: with a key it counts when the receiver itself has said nothing for so long.
     /// </summary>
-    private static readonly TimeSpan RejectionGracePeriod = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan MinWaitBeforeAcceptingRejection = TimeSpan.FromSeconds(2);
 
     private readonly byte[] _decryptBuffer = new byte[UdpSocket.MaxDatagramSize];
     private readonly Nonce _senderNonce = Nonce.Read(RandomNumberGenerator.GetBytes(Nonce.Size));
@@ -59,7 +59,7 @@ internal sealed class HandshakeInitiator(UdpSocket port, PeerEndPoint receiver, 
                 _rejectionMessage is not null
                 && (
                     options.EncryptionKey is null
-                    || (session is null && MonotonicClock.Now - startedAt > RejectionGracePeriod)
+                    || (session is null && MonotonicClock.Now - startedAt > MinWaitBeforeAcceptingRejection)
                 )
             )
             {

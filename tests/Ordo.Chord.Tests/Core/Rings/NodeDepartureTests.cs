@@ -138,7 +138,7 @@ public sealed class NodeDepartureTests
     [Theory]
     [InlineData(2)]
     [InlineData(4)]
-    public void A_group_that_has_formed_its_own_ring_hands_its_keys_to_the_nodes_that_stay(int groupSize)
+    public void Group_in_a_separate_ring_hands_its_keys_to_the_remaining_nodes(int groupSize)
     {
         var ring = new SimulatedRingHarness(new ChordOptions(IdSpace.FullWidthSha1) { ReplicationFactor = 1 });
         var nodes = StableRingBuilder.Build(ring.World, hosts: 6).ToList();

@@ -4,13 +4,13 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Ordo.Client;
 
 /// <summary>A client, or one of its topics, that keeps track of the client's replicas.</summary>
-internal interface IReplicaRegistryProvider
+internal interface IReplicaHealthTrackerProvider
 {
-    ReplicaRegistry Replicas { get; }
+    ReplicaHealthTracker ReplicaHealth { get; }
 }
 
 /// <summary>The running replicas of one client, for the client's health check.</summary>
-internal sealed class ReplicaRegistry
+internal sealed class ReplicaHealthTracker
 {
     private readonly ConcurrentDictionary<IHealthCheck, bool> _replicaHealthChecks = new();
 
@@ -20,9 +20,9 @@ internal sealed class ReplicaRegistry
     /// </summary>
     public bool IsUnderTest { get; set; }
 
-    public void Add(IHealthCheck replica) => _replicaHealthChecks[replica] = true;
+    public void AddHealthCheck(IHealthCheck replica) => _replicaHealthChecks[replica] = true;
 
-    public void Remove(IHealthCheck replica) => _replicaHealthChecks.TryRemove(replica, out _);
+    public void RemoveHealthCheck(IHealthCheck replica) => _replicaHealthChecks.TryRemove(replica, out _);
 
     /// <summary>Returns the worst of a client's own health and the health of its replicas.</summary>
     public static async Task<HealthCheckResult> CombineClientAndReplicaHealthAsync(
@@ -32,7 +32,9 @@ internal sealed class ReplicaRegistry
     )
     {
         var worst = clientHealth;
-        foreach (var replica in (client as IReplicaRegistryProvider)?.Replicas._replicaHealthChecks.Keys ?? [])
+        foreach (
+            var replica in (client as IReplicaHealthTrackerProvider)?.ReplicaHealth._replicaHealthChecks.Keys ?? []
+        )
         {
             var result = await replica.CheckHealthAsync(context).ConfigureAwait(false);
             worst = result.Status < worst.Status ? result : worst;
