@@ -12,7 +12,7 @@ namespace Ordo.Replication;
 /// <para>A <see cref="Member"/> submits commands, applies what is delivered, and has reads wait for a barrier. Who
 /// leads, how commands get there, and which connections there are, is known here only.</para>
 /// <para>The way of one command: <see cref="SubmitCommand"/> → <see cref="ProposalQueue"/> numbers it → the leader's
-/// <see cref="LeaderCommandAdmission"/> puts it into the log once → it is delivered on every member → the one whose number it
+/// <see cref="ForwardedCommandDeduplicator"/> puts it into the log once → it is delivered on every member → the one whose number it
 /// carries answers. PROMISES 4, 12 and 15 are kept here and in the types named.</para>
 /// </remarks>
 internal sealed class ReplicatedLog
@@ -34,7 +34,7 @@ internal sealed class ReplicatedLog
     private readonly TimeSpan _diskStallTimeout;
     private readonly ProposalQueue _proposalQueue;
     private readonly LinearizableReadQueue _readQueue;
-    private readonly LeaderCommandAdmission _commandAdmission = new();
+    private readonly ForwardedCommandDeduplicator _commandAdmission = new();
     private readonly ClusterClock _clusterClock;
     private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwardedCommands = [];
 

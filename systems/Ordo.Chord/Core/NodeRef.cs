@@ -5,5 +5,5 @@ namespace Ordo.Chord.Core;
 internal sealed record NodeRef(RingId Id, string Address)
 {
     /// <summary>Whoever answers at an address: what a node that joins knows of the ring.</summary>
-    public static NodeRef FromAddress(string address) => new(RingId.Zero, address);
+    public static NodeRef WithUnknownId(string address) => new(RingId.Zero, address);
 }

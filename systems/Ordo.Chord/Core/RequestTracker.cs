@@ -41,7 +41,7 @@ internal sealed class RequestTracker(NodeContext context)
     ) =>
         StartRequest(
             new PendingRequest(
-                NodeRef.FromAddress(address),
+                NodeRef.WithUnknownId(address),
                 createRequest(++_lastRequestId),
                 acceptsAnyNode: true,
                 callback

@@ -45,7 +45,7 @@ internal sealed class MulticastLoop(
     /// <summary>The head of the hold-back queue, and the <see cref="Stopwatch"/> time at which it got there.</summary>
     private (LamportTimestamp? Request, long Since) _holdBackQueueHead;
 
-    public bool OrdersRaffleByClusterLog => usesClusterLog;
+    public bool UsesClusterLogForRaffle => usesClusterLog;
 
     /// <summary>The raffle according to the multicast, or null until this front end has joined the group.</summary>
     public Raffle? Raffle { get; private set; }

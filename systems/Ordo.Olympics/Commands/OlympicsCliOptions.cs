@@ -150,7 +150,7 @@ internal sealed class OlympicsCliOptions
             ? throw new CommandException("ORDO_OLYMPICS_AUTH_ID can have no slash: it is a part of paths.")
         : secret;
 
-    public bool OrdersRaffleByClusterLog(ParseResult parseResult) =>
+    public bool UsesClusterLogForRaffle(ParseResult parseResult) =>
         parseResult.GetValue(_raffleOrderingOption) == "ordo";
 
     public bool UsesFileStore(ParseResult parseResult) => parseResult.GetValue(_scoreStoreOption) == "files";

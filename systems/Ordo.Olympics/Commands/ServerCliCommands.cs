@@ -223,7 +223,7 @@ internal static class ServerCliCommands
             frontEndId,
             registry.SelfAddress,
             group,
-            options.OrdersRaffleByClusterLog(parseResult)
+            options.UsesClusterLogForRaffle(parseResult)
         );
         var pushNotifier = new PushNotifier(registry, store, () => multicast.LiveFrontEndAddresses, server.RpcClient);
         var methods = TierEndpoints.ForFrontEnd(scoreService, server.Clock, registry, pushNotifier, multicast);

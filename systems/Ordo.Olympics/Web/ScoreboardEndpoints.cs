@@ -168,7 +168,7 @@ internal sealed class ScoreboardEndpoints(
                 },
                 new { Count = (long?)logRaffle.RequestCount, RecentSenders = logRaffle.RecentSenders.ToArray() },
             },
-            RaffleOrderIndex = multicast.OrdersRaffleByClusterLog ? 1 : 0,
+            RaffleOrderIndex = multicast.UsesClusterLogForRaffle ? 1 : 0,
             Winners = winners,
         };
     }

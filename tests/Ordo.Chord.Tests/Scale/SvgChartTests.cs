@@ -17,7 +17,7 @@ public sealed class SvgChartTests
             CreateChart(
                 new ChartSeries(
                     "a < b & \"c\"",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [new ChartPoint(0, 1, 0, 2), new ChartPoint(4, 3)]
                 )
             )
@@ -41,10 +41,10 @@ public sealed class SvgChartTests
     {
         ChartPoint[] points = [new(0, 0), new(1, 1), new(2, 4)];
 
-        Assert.Equal(points.Length + 1, CountMarkers(ChartSeriesKind.Measured));
-        Assert.Equal(0, CountMarkers(ChartSeriesKind.Reference));
+        Assert.Equal(points.Length + 1, CountMarkers(ChartSeriesRole.Measured));
+        Assert.Equal(0, CountMarkers(ChartSeriesRole.Reference));
 
-        int CountMarkers(ChartSeriesKind kind) =>
+        int CountMarkers(ChartSeriesRole kind) =>
             RenderToSvgElement(CreateChart(new ChartSeries("line", kind, points)))
                 .Descendants(SvgNamespace + "path")
                 .Count(static path => path.Attribute("class")!.Value.StartsWith("mark", StringComparison.Ordinal));
@@ -53,7 +53,7 @@ public sealed class SvgChartTests
     [Fact]
     public void Rejects_a_chart_with_too_many_lines()
     {
-        var line = new ChartSeries("line", ChartSeriesKind.Measured, [new ChartPoint(0, 0)]);
+        var line = new ChartSeries("line", ChartSeriesRole.Measured, [new ChartPoint(0, 0)]);
 
         Assert.Throws<ArgumentOutOfRangeException>(() => RenderToSvgElement(CreateChart(line, line, line, line, line)));
     }

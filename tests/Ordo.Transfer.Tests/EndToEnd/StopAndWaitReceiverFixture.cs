@@ -12,14 +12,14 @@ namespace Ordo.Transfer.Tests.EndToEnd;
 /// <summary>A receiver of the classic protocol in this process, on a port that the system chooses.</summary>
 internal sealed class StopAndWaitReceiverFixture : IReceiverReporter, IDisposable
 {
-    private readonly UdpSocket _udpPort = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
+    private readonly UdpSocket _udpSocket = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
     private readonly FileReceiver _receiver;
     private readonly Thread _receiverThread;
 
     public StopAndWaitReceiverFixture(InboxOptions inbox, StopAndWaitReceiverOptions? options = null)
     {
         _receiver = new FileReceiver(
-            _udpPort,
+            _udpSocket,
             Inbox.OpenAndRemoveStaleFiles(inbox),
             this,
             options ?? new StopAndWaitReceiverOptions()
@@ -28,7 +28,7 @@ internal sealed class StopAndWaitReceiverFixture : IReceiverReporter, IDisposabl
         _receiverThread.Start();
     }
 
-    public IPEndPoint LocalEndPoint => _udpPort.LocalEndPoint;
+    public IPEndPoint LocalEndPoint => _udpSocket.LocalEndPoint;
 
     /// <summary>Files that stand: what they were to be called, and what they are called.</summary>
     public ConcurrentQueue<(string RequestedName, string Name)> StoredFileNames { get; } = new();
@@ -82,6 +82,6 @@ internal sealed class StopAndWaitReceiverFixture : IReceiverReporter, IDisposabl
         _receiver.Stop();
         _receiverThread.Join();
         _receiver.Dispose();
-        _udpPort.Dispose();
+        _udpSocket.Dispose();
     }
 }

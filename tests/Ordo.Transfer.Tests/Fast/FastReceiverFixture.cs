@@ -12,7 +12,7 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>A receiver on a free port of this machine, with its thread.</summary>
 internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
 {
-    private readonly UdpSocket _udpPort;
+    private readonly UdpSocket _udpSocket;
     private readonly FileReceiver _receiver;
     private readonly Thread _receiverThread;
 
@@ -24,7 +24,7 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
         FastReceiverOptions? options = null
     )
     {
-        _udpPort = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, port));
+        _udpSocket = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, port));
         var inbox = Inbox.OpenAndRemoveStaleFiles(
             (inboxOptions ?? new InboxOptions(directory)) with
             {
@@ -32,7 +32,7 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
             }
         );
         var fastReceiver = new FastReceiver(
-            _udpPort,
+            _udpSocket,
             inbox,
             this,
             (options ?? new FastReceiverOptions()) with
@@ -41,7 +41,7 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
             }
         );
         _receiver = new FileReceiver(
-            _udpPort,
+            _udpSocket,
             inbox,
             this,
             new StopAndWaitReceiverOptions
@@ -55,7 +55,7 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
         _receiverThread.Start();
     }
 
-    public IPEndPoint LocalEndPoint => _udpPort.LocalEndPoint;
+    public IPEndPoint LocalEndPoint => _udpSocket.LocalEndPoint;
 
     public System.Collections.Concurrent.ConcurrentQueue<string> ErrorLines { get; } = new();
 
@@ -97,6 +97,6 @@ internal sealed class FastReceiverFixture : IReceiverReporter, IDisposable
         _receiver.Stop();
         _receiverThread.Join();
         _receiver.Dispose();
-        _udpPort.Dispose();
+        _udpSocket.Dispose();
     }
 }

@@ -13,7 +13,7 @@ namespace Ordo.Transfer.Tests.Fast;
 /// <summary>What strangers can do to a receiver: nothing that others notice.</summary>
 public sealed class FastReceiverRobustnessTests : IDisposable
 {
-    private readonly RecordingUdpSocket _udpPort = new();
+    private readonly RecordingUdpSocket _udpSocket = new();
     private readonly TransferDirectories _directories = new();
     private readonly FastReceiver _receiver;
     private int _rejectionCount;
@@ -22,7 +22,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
 
     public FastReceiverRobustnessTests() =>
         _receiver = new FastReceiver(
-            _udpPort,
+            _udpSocket,
             Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_directories.DestinationDirectoryPath)),
             new FakeReceiverReporter(
                 () => Interlocked.Increment(ref _rejectionCount),
@@ -51,10 +51,10 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         {
             foreach (var kind in Enum.GetValues<DatagramKind>())
             {
-                _udpPort.SentDatagrams.Clear();
+                _udpSocket.SentDatagrams.Clear();
                 DeliverDatagram(new PeerEndPoint(7, 7), CreateHandshakeDatagram(size, kind, (ulong)size));
                 Assert.True(
-                    _udpPort.SentDatagrams.Sum(sent => sent.Datagram.Length) <= size,
+                    _udpSocket.SentDatagrams.Sum(sent => sent.Datagram.Length) <= size,
                     $"{kind} of {size} bytes"
                 );
             }
@@ -79,10 +79,10 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         SendHandshakeFlood(HandshakesPerRoundTrip);
         var sessionId = HandshakeAndGetSessionId();
         SendHandshakeFlood(HandshakesPerRoundTrip);
-        _udpPort.SentDatagrams.Clear();
+        _udpSocket.SentDatagrams.Clear();
         DeliverDatagram(new PeerEndPoint(7, 7), CreateDataDatagram(sessionId, 0, 0, 0));
         _receiver.Tick(_now);
-        Assert.True(DatagramHeader.TryRead(Assert.Single(_udpPort.SentDatagrams).Datagram, out var response));
+        Assert.True(DatagramHeader.TryRead(Assert.Single(_udpSocket.SentDatagrams).Datagram, out var response));
         Assert.Equal(DatagramKind.Ack, response.Kind);
     }
 
@@ -97,7 +97,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         Assert.Equal(1, _receiver.SessionCountIncludingHalfOpen);
         Assert.Equal(
             [0UL, 1UL, 2UL, 3UL],
-            _udpPort.SentDatagrams.Select(sent =>
+            _udpSocket.SentDatagrams.Select(sent =>
                 DatagramHeader.TryRead(sent.Datagram, out var header) ? header.PacketNumber : ulong.MaxValue
             )
         );
@@ -129,7 +129,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
         using var resumeWorker = new ManualResetEventSlim();
         var isReported = false;
         var receiver = new FastReceiver(
-            _udpPort,
+            _udpSocket,
             Inbox.OpenAndRemoveStaleFiles(new InboxOptions(_directories.DestinationDirectoryPath)),
             new FakeReceiverReporter(() => isReported = true, BlockWorker),
             new FastReceiverOptions { ShutdownTimeout = TimeSpan.FromMilliseconds(20) }
@@ -139,7 +139,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             new PeerEndPoint(7, 7),
             CreateHandshakeDatagram(HandshakeRequest.MinDatagramSize, DatagramKind.Handshake, 1)
         );
-        Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
+        Assert.True(DatagramHeader.TryRead(_udpSocket.SentDatagrams[^1].Datagram, out var header));
         receiver.HandleDatagram(
             _now,
             new PeerEndPoint(7, 7),
@@ -217,7 +217,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
                 new PeerEndPoint(7, port),
                 CreateHandshakeDatagram(HandshakeRequest.MinDatagramSize, DatagramKind.Handshake, 1)
             );
-            Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
+            Assert.True(DatagramHeader.TryRead(_udpSocket.SentDatagrams[^1].Datagram, out var header));
             if (header.Kind == DatagramKind.Reject)
             {
                 break;
@@ -418,7 +418,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
     public void Dispose()
     {
         _receiver.Dispose();
-        _udpPort.Dispose();
+        _udpSocket.Dispose();
         _directories.Dispose();
     }
 
@@ -463,7 +463,7 @@ public sealed class FastReceiverRobustnessTests : IDisposable
             new PeerEndPoint(7, port),
             CreateHandshakeDatagram(HandshakeRequest.MinDatagramSize, DatagramKind.Handshake, nonce)
         );
-        Assert.True(DatagramHeader.TryRead(_udpPort.SentDatagrams[^1].Datagram, out var header));
+        Assert.True(DatagramHeader.TryRead(_udpSocket.SentDatagrams[^1].Datagram, out var header));
         Assert.Equal(DatagramKind.Accept, header.Kind);
         return header.SessionId;
     }

@@ -10,7 +10,7 @@ namespace Ordo.Transfer.Tests.Fast;
 internal sealed class FastSenderHarness : ISenderReporter, IDisposable
 {
     private readonly CancellationTokenSource _stopTokenSource = new();
-    private readonly UdpSocket _udpPort = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
+    private readonly UdpSocket _udpSocket = UdpSocket.Open(new IPEndPoint(IPAddress.Loopback, 0));
     private readonly FastSendLoop _sendLoop;
     private readonly bool _stopsAtProgressThreshold;
     private readonly TaskCompletionSource _progressThresholdSignal = new(
@@ -32,7 +32,7 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
             EncryptionKey = key,
             ReceiverSilenceTimeout = idleTimeout ?? FastSendOptions.DefaultReceiverSilenceTimeout,
         };
-        _sendLoop = new FastSendLoop(_udpPort, to.ToPeerEndPoint(), items, options, this);
+        _sendLoop = new FastSendLoop(_udpSocket, to.ToPeerEndPoint(), items, options, this);
     }
 
     /// <summary>After how many acknowledged bytes it counts as under way.</summary>
@@ -76,6 +76,6 @@ internal sealed class FastSenderHarness : ISenderReporter, IDisposable
     public void Dispose()
     {
         _stopTokenSource.Dispose();
-        _udpPort.Dispose();
+        _udpSocket.Dispose();
     }
 }

@@ -8,7 +8,7 @@ namespace Ordo.Chord.Simulator.Charts;
 internal readonly record struct ChartPoint(double X, double Y, double? ErrorBarLow = null, double? ErrorBarHigh = null);
 
 /// <summary>What a line means, and so how it is drawn.</summary>
-internal enum ChartSeriesKind
+internal enum ChartSeriesRole
 {
     /// <summary>What was measured: a line with marks.</summary>
     Measured,
@@ -19,9 +19,9 @@ internal enum ChartSeriesKind
 
 /// <summary>One line of a chart.</summary>
 /// <param name="Name">What the legend calls it.</param>
-/// <param name="Kind">What it means.</param>
+/// <param name="Role">What it means.</param>
 /// <param name="Points">Its points, from left to right.</param>
-internal sealed record ChartSeries(string Name, ChartSeriesKind Kind, IReadOnlyList<ChartPoint> Points);
+internal sealed record ChartSeries(string Name, ChartSeriesRole Role, IReadOnlyList<ChartPoint> Points);
 
 /// <summary>A value on an axis that is written out.</summary>
 internal readonly record struct AxisTick(double Value, string Label);

@@ -106,7 +106,7 @@ internal static class SvgChartRenderer
                     ("d", $"M{FormatCoordinate(x)} {FormatCoordinate(y)}h28")
                 )
             );
-            if (chart.DataSeries[i].Kind == ChartSeriesKind.Measured)
+            if (chart.DataSeries[i].Role == ChartSeriesRole.Measured)
             {
                 legend.Add(CreateDataPointMarker(i, x + 14, y));
             }
@@ -199,7 +199,7 @@ internal static class SvgChartRenderer
             )
         );
         group.Add(CreateElement("path", ("class", GetSeriesCssClass(line, index)), ("d", "M" + pathData)));
-        if (line.Kind == ChartSeriesKind.Measured)
+        if (line.Role == ChartSeriesRole.Measured)
         {
             group.Add(
                 line.Points.Select(point =>
@@ -212,7 +212,7 @@ internal static class SvgChartRenderer
     }
 
     private static string GetSeriesCssClass(ChartSeries line, int index) =>
-        $"line{(line.Kind == ChartSeriesKind.Reference ? " reference" : "")} stroke-{index + 1}";
+        $"line{(line.Role == ChartSeriesRole.Reference ? " reference" : "")} stroke-{index + 1}";
 
     private static XElement CreateDataPointMarker(int index, double x, double y)
     {

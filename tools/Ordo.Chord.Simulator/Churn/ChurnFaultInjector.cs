@@ -389,7 +389,7 @@ internal sealed class ChurnFaultInjector(ChordSimulationWorld world, ChurnProfil
         {
             if (node.ChordNode.State is NodeState.NotJoined or NodeState.Joining)
             {
-                node.Join(NodeRef.FromAddress(seedHosts[_random.Next(seedHosts.Count)].Address));
+                node.Join(NodeRef.WithUnknownId(seedHosts[_random.Next(seedHosts.Count)].Address));
             }
         }
     }

@@ -98,7 +98,7 @@ internal static class MassDepartureScenario
     {
         var address = ChordSimulationWorld.GetHostAddress(world.Hosts.Count);
         var nodes = Enumerable.Range(0, virtualNodes).Select(_ => world.AddNode(address)).ToList();
-        nodes.ForEach(node => node.Join(NodeRef.FromAddress(world.Hosts[0].Address)));
+        nodes.ForEach(node => node.Join(NodeRef.WithUnknownId(world.Hosts[0].Address)));
         world.RunUntil(() => nodes.TrueForAll(node => node.IsOnRing), ConvergenceTimeout, TimeSpan.FromMilliseconds(1));
     }
 

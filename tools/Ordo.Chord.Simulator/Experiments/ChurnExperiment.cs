@@ -173,7 +173,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             [
                 new ChartSeries(
                     "failed",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
@@ -183,7 +183,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 ),
                 new ChartSeries(
                     "delayed: met a dead node, and went round it",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
@@ -193,7 +193,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 ),
                 new ChartSeries(
                     "paper: its estimate of its failures",
-                    ChartSeriesKind.Reference,
+                    ChartSeriesRole.Reference,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.Parameters.ChurnRate,
@@ -221,7 +221,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
             [
                 new ChartSeries(
                     "path length (1st–99th percentile)",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>
                             ToChartPoint(measurement, measurement.Simulation.LookupStatistics.PathLengths)
@@ -230,7 +230,7 @@ internal sealed class ChurnExperiment(params double[] rates) : IExperiment
                 ),
                 new ChartSeries(
                     "time-outs (1st–99th percentile)",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>
                             ToChartPoint(measurement, measurement.Simulation.LookupStatistics.TimeoutsPerLookup)

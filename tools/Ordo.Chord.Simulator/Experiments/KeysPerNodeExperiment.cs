@@ -111,7 +111,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             [
                 new ChartSeries(
                     "mean (1st–99th percentile)",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.KeyCount / 1000.0,
@@ -123,7 +123,7 @@ internal sealed class KeysPerNodeExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "paper (8b): 99th percentile = 4.6 × mean",
-                    ChartSeriesKind.Reference,
+                    ChartSeriesRole.Reference,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.KeyCount / 1000.0,
@@ -151,10 +151,10 @@ internal sealed class KeysPerNodeExperiment : IExperiment
             ChartAxis.FromZero("keys on a node", bins[^1].X),
             ChartAxis.FromZero("part of the nodes, for each number", bins.Max(static bin => bin.Y), " %", 100),
             [
-                new ChartSeries("measured", ChartSeriesKind.Measured, bins),
+                new ChartSeries("measured", ChartSeriesRole.Measured, bins),
                 new ChartSeries(
                     "exponential distribution of the same mean",
-                    ChartSeriesKind.Reference,
+                    ChartSeriesRole.Reference,
                     [
                         .. bins.Select(bin => new ChartPoint(
                             bin.X,

@@ -136,7 +136,7 @@ internal sealed class MassFailureExperiment : IExperiment
             [
                 new ChartSeries(
                     "path length (1st–99th percentile)",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>
                             ToChartPoint(measurement, measurement.LookupsBeforeStabilization.PathLengths)
@@ -145,7 +145,7 @@ internal sealed class MassFailureExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "time-outs (1st–99th percentile)",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>
                             ToChartPoint(measurement, measurement.LookupsBeforeStabilization.TimeoutsPerLookup)
@@ -164,7 +164,7 @@ internal sealed class MassFailureExperiment : IExperiment
             [
                 new ChartSeries(
                     "failed lookups, before and after stabilising",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.KilledNodeFraction,
@@ -177,7 +177,7 @@ internal sealed class MassFailureExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "keys lost with one copy",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.KilledNodeFraction,
@@ -187,7 +187,7 @@ internal sealed class MassFailureExperiment : IExperiment
                 ),
                 new ChartSeries(
                     $"keys lost with {ReplicationFactor} copies",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.KilledNodeFraction,
@@ -197,7 +197,7 @@ internal sealed class MassFailureExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "paper (figure 11): p",
-                    ChartSeriesKind.Reference,
+                    ChartSeriesRole.Reference,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             measurement.KilledNodeFraction,

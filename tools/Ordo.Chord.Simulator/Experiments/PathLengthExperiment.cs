@@ -150,7 +150,7 @@ internal sealed class PathLengthExperiment : IExperiment
             [
                 new ChartSeries(
                     "2·log₂N successors (1st–99th percentile)",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>
                             ToChartPoint(measurement, measurement.LookupsWithSuccessorList)
@@ -159,7 +159,7 @@ internal sealed class PathLengthExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "fingers and one successor",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. measurements.Select(static measurement =>
                             ToChartPoint(measurement, measurement.LookupsWithSingleSuccessor)
@@ -168,7 +168,7 @@ internal sealed class PathLengthExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "paper: ½·log₂N",
-                    ChartSeriesKind.Reference,
+                    ChartSeriesRole.Reference,
                     [
                         .. measurements.Select(static measurement => new ChartPoint(
                             Math.Log2(measurement.NodeCount),
@@ -203,12 +203,12 @@ internal sealed class PathLengthExperiment : IExperiment
             [
                 new ChartSeries(
                     "2·log₂N successors",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     ToHistogramPoints(measurement.LookupsWithSuccessorList.PathLengths)
                 ),
                 new ChartSeries(
                     "fingers and one successor",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     ToHistogramPoints(measurement.LookupsWithSingleSuccessor.PathLengths)
                 ),
             ]

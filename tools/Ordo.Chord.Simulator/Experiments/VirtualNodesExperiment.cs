@@ -93,7 +93,7 @@ internal sealed class VirtualNodesExperiment : IExperiment
             [
                 new ChartSeries(
                     "99th percentile",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.VirtualNodes,
@@ -103,7 +103,7 @@ internal sealed class VirtualNodesExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "1st percentile",
-                    ChartSeriesKind.Measured,
+                    ChartSeriesRole.Measured,
                     [
                         .. loads.Select(static load => new ChartPoint(
                             load.VirtualNodes,
@@ -113,7 +113,7 @@ internal sealed class VirtualNodesExperiment : IExperiment
                 ),
                 new ChartSeries(
                     "mean",
-                    ChartSeriesKind.Reference,
+                    ChartSeriesRole.Reference,
                     [.. loads.Select(static load => new ChartPoint(load.VirtualNodes, load.KeysPerHost.Mean))]
                 ),
             ]

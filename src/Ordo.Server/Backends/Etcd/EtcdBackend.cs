@@ -429,7 +429,7 @@ internal sealed partial class EtcdBackend : ILogBackend
         );
         SendNextBatch();
         _presence.PostPeerStatusToMember(result);
-        var freeBytes = await QueryEtcdFreeBytesAsync();
+        var freeBytes = await RefreshEtcdFreeSpaceAsync();
         if (await _presence.PublishStatusAndTryClaimClockAsync(result))
         {
             await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock)); // Or the clock alone would fill etcd.
@@ -467,7 +467,7 @@ internal sealed partial class EtcdBackend : ILogBackend
     }
 
     /// <summary>How many bytes etcd may still take. Without any, commands are refused.</summary>
-    private async Task<long> QueryEtcdFreeBytesAsync()
+    private async Task<long> RefreshEtcdFreeSpaceAsync()
     {
         var status = await _connection.GetStatusAndSwitchToLeaderAsync();
         var freeBytes = _options.MaxDatabaseBytes - status.DbSizeInUse;

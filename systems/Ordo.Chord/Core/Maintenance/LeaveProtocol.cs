@@ -349,7 +349,7 @@ internal sealed class LeaveProtocol(
         var contacts = new List<NodeRef>();
         foreach (var address in _knownAddresses.All)
         {
-            contacts.Add(NodeRef.FromAddress(address));
+            contacts.Add(NodeRef.WithUnknownId(address));
         }
 
         requests.Send(

@@ -28,7 +28,7 @@ internal sealed class IterativeLookup(
     private readonly HashSet<NodeRef> _seenNodes = [];
     private readonly List<NodeRef> _precedingNodesToQuery = [];
     private readonly List<NodeRef> _ownerCandidatesToQuery = [];
-    private readonly HashSet<NodeRef> _allOwnerCandidatesSeen = [];
+    private readonly HashSet<NodeRef> _seenOwnerCandidates = [];
     private readonly List<NodeRef> _path = [];
     private LookupStepResponse? _localStepResponse;
     private NodeRef? _bestOwnerSoFar;
@@ -133,7 +133,7 @@ internal sealed class IterativeLookup(
             _bestOwnerSoFar = responder;
             Complete();
         }
-        else if (_allOwnerCandidatesSeen.Contains(responder))
+        else if (_seenOwnerCandidates.Contains(responder))
         {
             // The nearest one known to live. Only one that joined before it can be nearer: its predecessor or,
             // if that has died, one that those before both may know.
@@ -179,7 +179,7 @@ internal sealed class IterativeLookup(
     {
         if (_seenNodes.Add(owner) && (_bestOwnerSoFar is null || owner.Id - target < _bestOwnerSoFar.Id - target))
         {
-            _allOwnerCandidatesSeen.Add(owner);
+            _seenOwnerCandidates.Add(owner);
             _ownerCandidatesToQuery.Add(owner);
         }
     }

@@ -311,7 +311,7 @@ public sealed class NodeDepartureTests
         var keys = ring.SaveKeysAndRunUntilStable(nodes[0], 50);
         var leaver = nodes[0];
         var request = new FetchRangeRequest(1, leaver.ChordNode.OwnedRange.Start, leaver.Self.Id, null);
-        var envelope = new Envelope(NodeRef.FromAddress("10.9.9.9:1"), leaver.Self, request);
+        var envelope = new Envelope(NodeRef.WithUnknownId("10.9.9.9:1"), leaver.Self, request);
         leaver.Receive(envelope);
         for (var second = 1; second < 15; second++)
         {

@@ -41,7 +41,7 @@ internal sealed class SimulatedRingHarness(ChordOptions? options = null, ulong s
     public SimulatedChordNode AddNodeAndStartJoin(SimulatedChordNode seedNode, RingId? id = null)
     {
         var node = World.AddNode(id: id);
-        node.Join(NodeRef.FromAddress(seedNode.Self.Address));
+        node.Join(NodeRef.WithUnknownId(seedNode.Self.Address));
         return node;
     }
 

@@ -154,7 +154,7 @@ public sealed class SimulatedRingTests
         var (address, id) = (nodes[3].Self.Address, nodes[3].Self.Id);
         ring.World.KillHost(nodes[3].Host, resetsConnections: false);
         var restarted = ring.World.AddNode(address, id);
-        restarted.Join(NodeRef.FromAddress(nodes[0].Self.Address));
+        restarted.Join(NodeRef.WithUnknownId(nodes[0].Self.Address));
         ring.RunUntilStable();
         ring.AssertAllKeysReadable(restarted, keys);
     }

@@ -10,7 +10,7 @@ namespace Ordo.Replication;
 /// <remarks>It opens when the leader has applied the first entry of its own term: then its state covers all that
 /// earlier leaders ordered. The state machine makes sure of the same by itself (PROMISES 12); this only keeps needless
 /// entries out of the log.</remarks>
-internal sealed class LeaderCommandAdmission
+internal sealed class ForwardedCommandDeduplicator
 {
     private const string MalformedCommandMessage =
         "The leader cannot read this member's commands. See that all members run the same version, and restart this one.";
