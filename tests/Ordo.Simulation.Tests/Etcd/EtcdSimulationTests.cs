@@ -13,7 +13,7 @@ public sealed class EtcdSimulationTests
         "etcd",
         "member killed",
         "member power loss",
-        "all power loss",
+        "cluster power loss",
         "power loss during disk I/O",
         "graceful stop",
         "member paused",

@@ -13,7 +13,7 @@ internal static class CrashFaults
         new("leader power loss", context => InjectCrashAndRestart(context, context.LeaderHost, losePower: true)),
         new("member killed", context => InjectCrashAndRestart(context, context.RandomRunningHost, losePower: false)),
         new("member power loss", context => InjectCrashAndRestart(context, context.RandomRunningHost, losePower: true)),
-        new("all power loss", LosePowerOnAllHosts),
+        new("cluster power loss", LosePowerOnAllHosts),
         new("power loss before a flush", LosePowerBeforeFlush),
         new("power loss during disk I/O", LosePowerDuringDiskOperation),
         new("crash after snapshot install", CrashAfterSnapshotInstall),

@@ -23,7 +23,7 @@ internal sealed partial class SimulationWorld
         "restored",
         "leader killed",
         "member power loss",
-        "all power loss",
+        "cluster power loss",
         "power loss during disk I/O",
         "graceful stop",
         "member paused",
