@@ -31,7 +31,7 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
 
 /// <summary>What two members tell each other first on every connection.</summary>
 /// <param name="To">Nobody, when it is asked who is there.</param>
-/// <param name="MaxFeatureLevel">The highest feature level that the greeting member knows (PROMISES 22).</param>
+/// <param name="MaxFeatureLevel">The highest feature level that the greeting member knows (INVARIANTS 22).</param>
 /// <param name="LastSeenReceiverIncarnation">
 /// The greeted member's newest start and flushed record, as far as known; null until the log is read.
 /// </param>
@@ -103,12 +103,12 @@ public enum BootstrapState
     NotBootstrapped,
 
     /// <summary>
-    /// Its directory is new, but the cluster knows another one: what it acknowledged is lost (PROMISES 9).
+    /// Its directory is new, but the cluster knows another one: what it acknowledged is lost (INVARIANTS 9).
     /// </summary>
     DataLost,
 
     /// <summary>
-    /// Its directory is an older copy of what it had: part of what it acknowledged is lost (PROMISES 9).
+    /// Its directory is an older copy of what it had: part of what it acknowledged is lost (INVARIANTS 9).
     /// </summary>
     RolledBack,
 
@@ -128,7 +128,7 @@ public enum BootstrapState
 }
 
 /// <summary>
-/// Forms a cluster once, and keeps a member whose directory was emptied or is an old copy from voting (PROMISES 9).
+/// Forms a cluster once, and keeps a member whose directory was emptied or is an old copy from voting (INVARIANTS 9).
 /// </summary>
 /// <remarks>Every directory gets a random mark when it is made. The member with the lowest number forms the cluster
 /// when it has met all the others, all new, and notes their marks: a new directory with another mark was emptied or

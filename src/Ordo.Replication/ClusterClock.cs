@@ -3,7 +3,7 @@ using Ordo.Raft;
 
 namespace Ordo.Replication;
 
-/// <summary>The age of the cluster in milliseconds, by which keys and sessions end (PROMISES 4).</summary>
+/// <summary>The age of the cluster in milliseconds, by which keys and sessions end (INVARIANTS 4).</summary>
 /// <remarks>Each member has a belief of the age, which grows with its monotonic clock and which it tells with its
 /// status. The leader orders what a majority believes to be reached: one clock, wrong by any amount, changes nothing. A
 /// belief starts from the last note and the wall clock; from the first word of a leader on it is the leader's, so that

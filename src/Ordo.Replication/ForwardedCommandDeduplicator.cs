@@ -8,7 +8,8 @@ namespace Ordo.Replication;
 /// What a leader has put into its log of each origin's commands: each once, and none before a missing one.
 /// </summary>
 /// <remarks>It opens when the leader has applied the first entry of its own term: then its state covers all that
-/// earlier leaders ordered. The state machine makes sure of the same by itself (PROMISES 12); this only keeps needless
+/// earlier leaders ordered. The state machine makes sure of the same by itself (INVARIANTS 12); this only keeps
+/// needless
 /// entries out of the log.</remarks>
 internal sealed class ForwardedCommandDeduplicator
 {
@@ -34,7 +35,7 @@ internal sealed class ForwardedCommandDeduplicator
     }
 
     /// <summary>
-    /// Puts commands into the log, with the cluster's age (PROMISES 4). Gives a refusal to send back, or null.
+    /// Puts commands into the log, with the cluster's age (INVARIANTS 4). Gives a refusal to send back, or null.
     /// </summary>
     public ForwardRejected? DeduplicateAndPropose(
         RaftMachine raft,

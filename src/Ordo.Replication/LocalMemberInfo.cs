@@ -5,7 +5,7 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// The monotonic instant of a turn, and the wall clock, which tells how long a member did not run (PROMISES 4).
+/// The monotonic instant of a turn, and the wall clock, which tells how long a member did not run (INVARIANTS 4).
 /// </summary>
 public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
 {

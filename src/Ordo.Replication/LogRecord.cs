@@ -5,9 +5,9 @@ using Ordo.Replication.Wire;
 namespace Ordo.Replication;
 
 /// <summary>
-/// One record of the write-ahead log: what the order persists, the member's boot number (PROMISES 12) and its notes.
+/// One record of the write-ahead log: what the order persists, the member's boot number (INVARIANTS 12) and its notes.
 /// </summary>
-/// <remarks>All but the entries is so repeated at the head of every segment (PROMISES 8).</remarks>
+/// <remarks>All but the entries is so repeated at the head of every segment (INVARIANTS 8).</remarks>
 public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, MemberMetadata Metadata)
 {
     /// <summary>

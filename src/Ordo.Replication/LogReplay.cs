@@ -41,7 +41,7 @@ internal sealed class LogReplay
     }
 
     /// <summary>
-    /// Joins the log and the newest snapshot; <paramref name="random"/> goes into the boot number (PROMISES 9).
+    /// Joins the log and the newest snapshot; <paramref name="random"/> goes into the boot number (INVARIANTS 9).
     /// </summary>
     /// <param name="baseIncarnation">The boot number is higher than this one, too.</param>
     public RecoveredState BuildRecoveredState(

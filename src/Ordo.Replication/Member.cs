@@ -10,7 +10,7 @@ namespace Ordo.Replication;
 /// </summary>
 /// <remarks>The shell around it (<c>Hosting.MemberHost</c>, in tests the simulator's world) only moves bytes and time,
 /// and stops the member when one of the two throws. It submits commands to a <see cref="ReplicatedLog"/> and applies to its
-/// state what comes out. PROMISES 5, 6 and 13 are kept here.</remarks>
+/// state what comes out. INVARIANTS 5, 6 and 13 are kept here.</remarks>
 public sealed class Member
 {
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
@@ -83,7 +83,7 @@ public sealed class Member
         _nextStatusBroadcastAt = Now;
     }
 
-    /// <summary>The boot number of this start (PROMISES 12).</summary>
+    /// <summary>The boot number of this start (INVARIANTS 12).</summary>
     public ulong Incarnation { get; }
 
     /// <summary>How many inputs of the newest turn were taken: all of them, unless it threw.</summary>
@@ -615,7 +615,8 @@ public sealed class Member
     private const int NamedClusterMinFeatureLevel = FeatureLevel.NumberRegisters;
 
     /// <summary>
-    /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (PROMISES 22).
+    /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (INVARIANTS
+    /// 22).
     /// </summary>
     private Failure? ProposeFeatureLevelIfNeeded(int level)
     {

@@ -105,8 +105,8 @@ public sealed class MemberEffects
 public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot StateSnapshot, bool IsRepair = false);
 
 /// <summary>What a member tells the others of itself, now and then.</summary>
-/// <param name="LastFlushedRecord">Its start, and the newest record that is flushed (PROMISES 9).</param>
-/// <param name="StateHash">The hash of its state after <paramref name="AppliedIndex"/> (PROMISES 9b).</param>
+/// <param name="LastFlushedRecord">Its start, and the newest record that is flushed (INVARIANTS 9).</param>
+/// <param name="StateHash">The hash of its state after <paramref name="AppliedIndex"/> (INVARIANTS 9b).</param>
 /// <param name="QuotaCapacity">The largest quotas that the member can honor.</param>
 public sealed record MemberStatus(
     ConsensusRole Role,

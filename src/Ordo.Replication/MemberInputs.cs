@@ -38,7 +38,7 @@ public sealed record MembershipChangeInput(ICommandCallback Callback, Membership
 public sealed record PeerRolledBackInput(MemberId Peer) : MemberInput;
 
 /// <summary>
-/// The batch under way is flushed, as a record; <paramref name="HasFreeSpace"/>: the disk has room for more (PROMISES 7).
+/// The batch under way is flushed, as a record; <paramref name="HasFreeSpace"/>: the disk has room for more (INVARIANTS 7).
 /// </summary>
 public sealed record LogRecordPersistedInput(long PersistId, ulong RecordNumber, bool HasFreeSpace) : MemberInput;
 

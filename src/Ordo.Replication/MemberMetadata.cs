@@ -9,7 +9,7 @@ namespace Ordo.Replication;
 public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordNumber)
 {
     /// <summary>
-    /// So many bits are random, so that starts over copies of one directory differ (PROMISES 9); the others count.
+    /// So many bits are random, so that starts over copies of one directory differ (INVARIANTS 9); the others count.
     /// </summary>
     private const int RandomBitCount = 24;
 
@@ -24,7 +24,7 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
     public static IncarnationRecord Unknown => new(Incarnation: 1, RecordNumber: 0);
 
     /// <summary>
-    /// Every boot number of a life is above this one, and so above those of the lives before (PROMISES 12).
+    /// Every boot number of a life is above this one, and so above those of the lives before (INVARIANTS 12).
     /// </summary>
     public static ulong GetBaseIncarnation(MemberId member) => (ulong)member.Generation << GenerationShift;
 

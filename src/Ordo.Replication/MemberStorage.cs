@@ -141,7 +141,7 @@ public sealed class MemberStorage : IDisposable
 
     /// <summary>Frees the segments that hold nothing behind a durable snapshot.</summary>
     /// <remarks>
-    /// A damaged one goes too when no more is written to it: term and vote stand in the next one before (PROMISES 8).
+    /// A damaged one goes too when no more is written to it: term and vote stand in the next one before (INVARIANTS 8).
     /// </remarks>
     public void ReleaseSegmentsUpTo(LogIndex snapshotIndex)
     {
@@ -206,7 +206,7 @@ public sealed class MemberStorage : IDisposable
         }
     }
 
-    /// <summary>Checks a state against its hash (PROMISES 3) and writes it as the newest snapshot.</summary>
+    /// <summary>Checks a state against its hash (INVARIANTS 3) and writes it as the newest snapshot.</summary>
     public void SaveSnapshot(SnapshotToSave snapshot, CancellationToken stop = default)
     {
         if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))

@@ -216,7 +216,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         }
     }
 
-    /// <summary>An installed snapshot covers some commands: what it cannot answer is unknown (PROMISES 12).</summary>
+    /// <summary>An installed snapshot covers some commands: what it cannot answer is unknown (INVARIANTS 12).</summary>
     public void CompleteFromSnapshot(OrdoState state, MemberEffects effects)
     {
         var (appliedIncarnation, appliedNumber) = state.GetLastAppliedCommandId(self);

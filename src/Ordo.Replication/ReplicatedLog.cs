@@ -13,7 +13,7 @@ namespace Ordo.Replication;
 /// leads, how commands get there, and which connections there are, is known here only.</para>
 /// <para>The way of one command: <see cref="SubmitCommand"/> → <see cref="ProposalQueue"/> numbers it → the leader's
 /// <see cref="ForwardedCommandDeduplicator"/> puts it into the log once → it is delivered on every member → the one whose number it
-/// carries answers. PROMISES 4, 12 and 15 are kept here and in the types named.</para>
+/// carries answers. INVARIANTS 4, 12 and 15 are kept here and in the types named.</para>
 /// </remarks>
 internal sealed class ReplicatedLog
 {
@@ -93,7 +93,8 @@ internal sealed class ReplicatedLog
     public bool IsCutOffFromUpdates => Raft.Leader.IsNone || !_hasFreeDiskSpace || IsDiskStalled;
 
     /// <summary>
-    /// Whether a flush takes so long that another leader is at work by now: clients are better off there (PROMISES 9a).
+    /// Whether a flush takes so long that another leader is at work by now: clients are better off there (INVARIANTS
+    /// 9a).
     /// </summary>
     public bool IsDiskStalled => _hasFreeDiskSpace && !IsOnlyVoter && Now - _flushStartedAt >= _diskStallTimeout;
 

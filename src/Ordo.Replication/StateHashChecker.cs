@@ -5,7 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Compares this member's state with the others' after equal entries, and throws when no majority agrees (PROMISES 9b).
+/// Compares this member's state with the others' after equal entries, and throws when no majority agrees (INVARIANTS
+/// 9b).
 /// </summary>
 /// <remarks>
 /// A member tells the hash of its state with its status; one that is behind keeps it until it gets there.

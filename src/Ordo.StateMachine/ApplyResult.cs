@@ -2,7 +2,7 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What became of one delivered command (PROMISES 12).</summary>
+/// <summary>What became of one delivered command (INVARIANTS 12).</summary>
 public enum ApplyOutcome
 {
     /// <summary>The command was executed, took one position and has a result.</summary>

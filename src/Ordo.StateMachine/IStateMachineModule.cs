@@ -21,7 +21,7 @@ internal interface IStateMachineModule
     void RemoveExpired(long timeMs);
 
     /// <summary>
-    /// What a command got whose effect came in a snapshot, found by its key. False: unknown here (PROMISES 12).
+    /// What a command got whose effect came in a snapshot, found by its key. False: unknown here (INVARIANTS 12).
     /// </summary>
     /// <param name="digest">That of the command's <see cref="EncodedCommand.Body"/>.</param>
     bool TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result);

@@ -38,7 +38,7 @@ public sealed class OrdoState
     }
 
     /// <summary>
-    /// How many commands were applied, failed ones included; dropped origins do not count (PROMISES 2).
+    /// How many commands were applied, failed ones included; dropped origins do not count (INVARIANTS 2).
     /// </summary>
     public ulong Position => _applyProgress.LastAppliedPosition;
 
@@ -174,7 +174,8 @@ public sealed class OrdoState
             : Sequences.ReleaseRestoreFence(release, new CommandContext(Position, ClusterTimeMs));
 
     /// <summary>
-    /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (PROMISES 12).
+    /// Finds, by session or key, what a request got whose effect came in a snapshot. False: unknown here (INVARIANTS
+    /// 12).
     /// </summary>
     /// <remarks>A principal finds only the responses that it could also get by repeating the request now.</remarks>
     public bool TryFindStoredResult(

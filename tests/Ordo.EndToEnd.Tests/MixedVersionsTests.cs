@@ -8,7 +8,7 @@ using Ordo.EndToEnd.Tests.Failover;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>
-/// Members of an earlier build and of today's in one cluster, as while it is updated member by member (PROMISES 22).
+/// Members of an earlier build and of today's in one cluster, as while it is updated member by member (INVARIANTS 22).
 /// </summary>
 [Tier(TestTier.All)]
 public sealed class MixedVersionsTests
@@ -177,7 +177,7 @@ public sealed class MixedVersionsTests
     }
 
     /// <summary>
-    /// Members that are equally far compare their states, and one that differs from the rest stops (PROMISES 9b).
+    /// Members that are equally far compare their states, and one that differs from the rest stops (INVARIANTS 9b).
     /// </summary>
     private static async Task AllocateIdsAndAssertConvergedAsync(OrdoServeCluster cluster, long ids)
     {

@@ -53,7 +53,7 @@ internal sealed class SimulationResult
         return new SimulationResult(world, seed, violation);
     }
 
-    /// <summary>What PROMISES ask of each seed; a run that does less shows nothing.</summary>
+    /// <summary>What INVARIANTS ask of each seed; a run that does less shows nothing.</summary>
     private static InvariantViolationException? CheckMinimumCoverage(SimulationWorld world)
     {
         var faults = world.FaultScheduler.CountsByKind;

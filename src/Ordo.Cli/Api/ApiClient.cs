@@ -29,7 +29,7 @@ internal sealed record ApiTimeouts(
 
 /// <summary>Sends a request to the first member that takes it.</summary>
 /// <remarks>
-/// One that was not done goes to the next member; one of unknown outcome only when that is harmless (PROMISES 15).
+/// One that was not done goes to the next member; one of unknown outcome only when that is harmless (INVARIANTS 15).
 /// </remarks>
 internal sealed class ApiClient(IReadOnlyList<ApiServerAddress> servers, ApiTimeouts? timeouts = null)
 {

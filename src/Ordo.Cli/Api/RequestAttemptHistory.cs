@@ -2,7 +2,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Api;
 
-/// <summary>Nobody knows whether a request was done (PROMISES 15).</summary>
+/// <summary>Nobody knows whether a request was done (INVARIANTS 15).</summary>
 internal sealed class OutcomeUnknownException(string reason)
     : CommandException($"It is unknown whether this was done: {reason}");
 
@@ -52,7 +52,7 @@ internal sealed class RequestAttemptHistory(ApiRequest request)
         var message = _lastServerError
             ?? $"No answer: {string.Join("; ", FormatConnectionErrors())}. {GetConnectionErrorHint()}".TrimEnd();
 
-        // It never says that something was not done that may have been (PROMISES 15).
+        // It never says that something was not done that may have been (INVARIANTS 15).
         return MayHaveBeenApplied ? new OutcomeUnknownException(message) : new UnavailableException(message);
     }
 

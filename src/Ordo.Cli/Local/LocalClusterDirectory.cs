@@ -35,7 +35,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         );
 
     /// <summary>
-    /// Opens the directory of a cluster; where there is none, a new one is formed, once (PROMISES 9).
+    /// Opens the directory of a cluster; where there is none, a new one is formed, once (INVARIANTS 9).
     /// </summary>
     /// <param name="members">How many members; null for what is there, or 3.</param>
     /// <param name="basePort">The base of the ports; null for what is there, or 7400.</param>

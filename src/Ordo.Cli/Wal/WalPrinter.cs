@@ -126,7 +126,7 @@ internal abstract partial class WalPrinter
     protected static string FormatMemberId(MemberId member) => member.IsNone ? "none" : member.ToString();
 
     /// <summary>
-    /// The cluster's age that goes with a command, as a date in UTC; null when it says nothing of it (PROMISES 4).
+    /// The cluster's age that goes with a command, as a date in UTC; null when it says nothing of it (INVARIANTS 4).
     /// </summary>
     protected static string? FormatCommandClusterTime(CommandEnvelope envelope) =>
         envelope.ClusterTimeMs == 0

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client;
 
-/// <summary>One copy of a state: a reader of its topic that applies each message once (PROMISES 21).</summary>
+/// <summary>One copy of a state: a reader of its topic that applies each message once (INVARIANTS 21).</summary>
 /// <remarks>
 /// One loop owns the state: it loads the newest checkpoint, reads on behind it, and begins anew when the history is
 /// gone or a command has left the state half changed. Reads take the same lock as a change, so that they see none half

@@ -14,7 +14,7 @@ internal delegate T CommandResultMapper<out T>(in CommandResult result);
 /// One call of a program on the member in its process: it asks, and asks again, and throws what the client library
 /// does.
 /// </summary>
-/// <remarks>What is asked again was not done before, or is harmless twice (PROMISES 15).</remarks>
+/// <remarks>What is asked again was not done before, or is harmless twice (INVARIANTS 15).</remarks>
 internal sealed class InProcessInvoker(IInProcessMember member, Func<TimeSpan> timeout, TimeProvider time)
 {
     private const int MaxBackoffExponent = 16; // More would leave the numbers of 64 bits; the longest wait is reached long before.

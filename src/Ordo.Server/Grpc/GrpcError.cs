@@ -22,7 +22,7 @@ internal readonly record struct GrpcError(Status Status, string ReasonCode)
         );
     }
 
-    /// <summary>Not done is UNAVAILABLE, unknown is DEADLINE_EXCEEDED (PROMISES 15).</summary>
+    /// <summary>Not done is UNAVAILABLE, unknown is DEADLINE_EXCEEDED (INVARIANTS 15).</summary>
     public static GrpcError From(in Failure failure) =>
         failure.Kind switch
         {

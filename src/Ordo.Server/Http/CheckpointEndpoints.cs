@@ -9,7 +9,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Http;
 
 /// <summary>
-/// <c>/v1/topics/{name}/checkpoint</c>: a state that stands for all messages up to an offset (PROMISES 20).
+/// <c>/v1/topics/{name}/checkpoint</c>: a state that stands for all messages up to an offset (INVARIANTS 20).
 /// </summary>
 internal sealed class CheckpointEndpoints(HttpFrontEnd frontEnd)
 {

@@ -5,7 +5,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Http;
 
 /// <summary>
-/// Tells a reader that messages are gone which it has not read, and where it can go on (PROMISES 19).
+/// Tells a reader that messages are gone which it has not read, and where it can go on (INVARIANTS 19).
 /// </summary>
 internal static class OffsetOutOfRangeProblem
 {

@@ -9,7 +9,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Http;
 
 /// <summary>
-/// <c>POST /v1/sessions</c> opens a session, <c>DELETE /v1/sessions/{id}</c> closes it (PROMISES 13).
+/// <c>POST /v1/sessions</c> opens a session, <c>DELETE /v1/sessions/{id}</c> closes it (INVARIANTS 13).
 /// </summary>
 internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
 {

@@ -6,7 +6,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Http;
 
 /// <summary>
-/// The headers that place a write within a session, so that it is executed once (PROMISES 13): all three, or none.
+/// The headers that place a write within a session, so that it is executed once (INVARIANTS 13): all three, or none.
 /// </summary>
 internal static class SessionHeaders
 {

@@ -8,7 +8,7 @@ using Ordo.Storage;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// A member's data directory: locked while open, and marked with the identity that formation works with (PROMISES 9).
+/// A member's data directory: locked while open, and marked with the identity that formation works with (INVARIANTS 9).
 /// </summary>
 internal sealed class MemberDirectory : IDisposable
 {
@@ -121,7 +121,7 @@ internal sealed class MemberDirectory : IDisposable
 
     /// <summary>Opens the log and the snapshots.</summary>
     /// <exception cref="MemberInvariantException">
-    /// The log is gone: the member would vote as if it never had (PROMISES 9).
+    /// The log is gone: the member would vote as if it never had (INVARIANTS 9).
     /// </exception>
     public MemberStorage OpenStorage(WalOptions options)
     {

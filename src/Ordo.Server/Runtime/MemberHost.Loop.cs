@@ -229,7 +229,7 @@ internal sealed partial class MemberHost
     }
 
     /// <summary>
-    /// The process stays, and says why it takes no part (PROMISES 9), as long as nobody awaits another directory.
+    /// The process stays, and says why it takes no part (INVARIANTS 9), as long as nobody awaits another directory.
     /// </summary>
     private async Task RejectRequestsUntilReplacedAsync()
     {

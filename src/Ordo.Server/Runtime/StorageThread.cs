@@ -62,7 +62,7 @@ internal sealed class StorageThread : IDisposable
 
             _logWorker.DrainAndAppendTailMarker();
         }
-#pragma warning disable CA1031 // Whatever went wrong with the disk, the member stops with it (PROMISES 7); nothing is swallowed.
+#pragma warning disable CA1031 // Whatever went wrong with the disk, the member stops with it (INVARIANTS 7); nothing is swallowed.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

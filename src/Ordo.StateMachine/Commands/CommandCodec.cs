@@ -8,7 +8,7 @@ namespace Ordo.StateMachine;
 public static class CommandCodec
 {
     /// <summary>
-    /// The longest encoded command (PROMISES, Limits). Batches, log records and peer frames are sized after it.
+    /// The longest encoded command (INVARIANTS, Limits). Batches, log records and peer frames are sized after it.
     /// </summary>
     public const int MaxCommandBytes = 1 << 20;
 

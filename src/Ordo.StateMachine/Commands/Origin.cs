@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Who submitted a command first. The state applies each origin once (PROMISES 12).</summary>
+/// <summary>Who submitted a command first. The state applies each origin once (INVARIANTS 12).</summary>
 /// <remarks>
 /// A member raises its boot number durably before each start, and counts its commands within a boot from 1 without
 /// gaps.

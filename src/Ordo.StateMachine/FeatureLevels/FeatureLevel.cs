@@ -5,7 +5,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Which commands members may order: the level is raised once all of them can read what it brings (PROMISES 22).
+/// Which commands members may order: the level is raised once all of them can read what it brings (INVARIANTS 22).
 /// </summary>
 public sealed class FeatureLevel : IStateMachineModule
 {

@@ -3,7 +3,7 @@ using System;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// What a key may be, and how long it is kept (PROMISES 14). A check says in one line what is wrong, or null.
+/// What a key may be, and how long it is kept (INVARIANTS 14). A check says in one line what is wrong, or null.
 /// </summary>
 public static class IdempotencyKeyRules
 {

@@ -4,7 +4,8 @@ using System.Collections.Generic;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The keys of all sequences and topics together (PROMISES 14). A key goes when its time has come, never to make room.
+/// The keys of all sequences and topics together (INVARIANTS 14). A key goes when its time has come, never to make
+/// room.
 /// </summary>
 internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
 {

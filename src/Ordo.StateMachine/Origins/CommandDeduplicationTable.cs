@@ -4,7 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Which command of which member was applied last, so that each takes effect once, in its member's order (PROMISES 12).
+/// Which command of which member was applied last, so that each takes effect once, in its member's order (INVARIANTS
+/// 12).
 /// </summary>
 internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash)
 {

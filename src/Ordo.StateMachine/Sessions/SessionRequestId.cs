@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The place of a command in its client's session. Answers below the lowest awaited number are dropped (PROMISES 13).
+/// The place of a command in its client's session. Answers below the lowest awaited number are dropped (INVARIANTS 13).
 /// </summary>
 public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNumber, ulong LowestPendingRequestNumber)
 {

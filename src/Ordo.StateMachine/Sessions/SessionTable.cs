@@ -7,7 +7,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// All sessions and their kept answers (PROMISES 13), from the one idle for longest to the one used last.
+/// All sessions and their kept answers (INVARIANTS 13), from the one idle for longest to the one used last.
 /// </summary>
 public sealed class SessionTable : IStateMachineModule
 {

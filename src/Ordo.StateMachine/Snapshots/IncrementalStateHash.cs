@@ -7,7 +7,7 @@ namespace Ordo.StateMachine;
 /// The sum, modulo 2⁶⁴, of the hashes of all records. It knows no order, so each feature keeps it up to date.
 /// </summary>
 /// <remarks>What is taken off is always hashed from memory and never from a remembered value: when memory changed by
-/// itself, the sum no longer fits, and the next full recomputation shows it (PROMISES 3).</remarks>
+/// itself, the sum no longer fits, and the next full recomputation shows it (INVARIANTS 3).</remarks>
 internal sealed class IncrementalStateHash
 {
     private readonly ByteWriter _scratch = new();

@@ -63,7 +63,7 @@ public sealed class StateSnapshot
         return writer.RecordHashSum;
     }
 
-    /// <summary>Compares the hash maintained command by command with a full recomputation (PROMISES 3).</summary>
+    /// <summary>Compares the hash maintained command by command with a full recomputation (INVARIANTS 3).</summary>
     public void VerifyContentHash() => ThrowIfContentHashDiffers(RecomputeContentHash());
 
     private void WriteRecords(StateSnapshotWriter writer)

@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Api;
 
-/// <summary>Which requests go to another server, and which are never sent twice (PROMISES 15).</summary>
+/// <summary>Which requests go to another server, and which are never sent twice (INVARIANTS 15).</summary>
 public sealed class ApiClientTests
 {
     private static readonly string UnavailableResponse = FakeHttpServer.FormatRawJsonResponse(

@@ -4,7 +4,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>Nothing says that a request was not done while it may have been (PROMISES 15).</summary>
+/// <summary>Nothing says that a request was not done while it may have been (INVARIANTS 15).</summary>
 public sealed class OutcomeUnknownTests
 {
     [Theory]

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>PROMISES 3: one flipped bit in one member's memory is caught within one snapshot.</summary>
+/// <summary>INVARIANTS 3: one flipped bit in one member's memory is caught within one snapshot.</summary>
 public sealed class MemoryCorruptionTests
 {
     [Fact]

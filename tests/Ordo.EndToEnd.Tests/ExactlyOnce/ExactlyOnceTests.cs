@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 
 /// <summary>
-/// A request that is sent again gets what it got, wherever and whenever it is sent again (PROMISES 12–15).
+/// A request that is sent again gets what it got, wherever and whenever it is sent again (INVARIANTS 12–15).
 /// </summary>
 public sealed class ExactlyOnceTests
 {

@@ -6,7 +6,8 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// The two kinds of failure as clients of gRPC see them (PROMISES 15), on real ports and with real members; and clients
+/// The two kinds of failure as clients of gRPC see them (INVARIANTS 15), on real ports and with real members; and
+/// clients
 /// that do not play along.
 /// </summary>
 public sealed class GrpcFailureTests

@@ -5,7 +5,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>A directory over which a member has started must have its log (PROMISES 9).</summary>
+/// <summary>A directory over which a member has started must have its log (INVARIANTS 9).</summary>
 public sealed class MemberDirectoryTests
 {
     private static readonly MemberId LocalMemberId = new(1);

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 4: the cluster gets older as time passes, whatever a minority of clocks shows: never faster than the
+/// INVARIANTS 4: the cluster gets older as time passes, whatever a minority of clocks shows: never faster than the
 /// fastest monotonic clock of a member, and without faults hardly slower. It may stand still meanwhile: then things
 /// live longer. A member alone has no other clock than its own, and is not judged by how fast it gets older.
 /// </summary>

@@ -4,7 +4,7 @@ using Ordo.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 5 and 19: what is delivered anywhere is flushed on a majority, and what was flushed of it on a member is
+/// INVARIANTS 5 and 19: what is delivered anywhere is flushed on a majority, and what was flushed of it on a member is
 /// still there when that member has started again. It keeps its own account of each disk, from the flushes that ended.
 /// </summary>
 internal sealed class DurabilityChecker

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 12 to 15: each origin, key and (session, number) is executed once, in the order of its member's numbers;
+/// INVARIANTS 12 to 15: each origin, key and (session, number) is executed once, in the order of its member's numbers;
 /// every answer to a request is that of the one execution; what was refused as not done has no effect.
 /// </summary>
 internal sealed class ExactlyOnceChecker

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 22: the feature level rises only when every member runs a program that knows the new one.
+/// INVARIANTS 22: the feature level rises only when every member runs a program that knows the new one.
 /// </summary>
 internal sealed class FeatureLevelChecker
 {

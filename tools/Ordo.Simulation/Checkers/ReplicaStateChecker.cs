@@ -1,7 +1,7 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 21: replicas that are at the same offset are equal, and hold each message once, however they came there.
+/// INVARIANTS 21: replicas that are at the same offset are equal, and hold each message once, however they came there.
 /// </summary>
 internal sealed class ReplicaStateChecker(TopicOffsetChecker offsets)
 {

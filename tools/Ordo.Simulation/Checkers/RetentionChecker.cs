@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 20: a message stays until a limit lets it go and, if there are checkpoints, the older of the last two
+/// INVARIANTS 20: a message stays until a limit lets it go and, if there are checkpoints, the older of the last two
 /// covers it.
 /// </summary>
 /// <remarks>So whoever loads a checkpoint finds all messages behind it.</remarks>

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 3: states at the same position have the same hash. The measure is a state that applies the delivered
+/// INVARIANTS 3: states at the same position have the same hash. The measure is a state that applies the delivered
 /// commands one by one and is never saved, loaded or replaced.
 /// </summary>
 /// <param name="initialPosition">The position at which the cluster starts.</param>

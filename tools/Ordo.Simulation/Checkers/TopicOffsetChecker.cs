@@ -4,7 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 19: the messages of a topic get the offsets 1, 2, 3 … from its creation to its removal, each message once.
+/// INVARIANTS 19: the messages of a topic get the offsets 1, 2, 3 … from its creation to its removal, each message
+/// once.
 /// </summary>
 /// <remarks>
 /// No two publications say the same, so that a text that is there twice was applied twice, whatever made that so.

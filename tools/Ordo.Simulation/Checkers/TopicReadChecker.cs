@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// PROMISES 19: all readers, at all members, find the same message at the same offset, none missed and none doubled.
+/// INVARIANTS 19: all readers, at all members, find the same message at the same offset, none missed and none doubled.
 /// </summary>
 internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
 {

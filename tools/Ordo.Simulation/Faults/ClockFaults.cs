@@ -75,7 +75,7 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// How wrong a wall clock is. A member alone has no better clock than its own (PROMISES 4): that one is off by
+    /// How wrong a wall clock is. A member alone has no better clock than its own (INVARIANTS 4): that one is off by
     /// minutes only.
     /// </summary>
     public static long PickWallClockOffset(SeededRandom random, bool isSingleMember)

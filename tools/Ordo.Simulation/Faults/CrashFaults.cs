@@ -159,7 +159,7 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// A voter's directory is replaced by an empty one: it must not take part until its own is back (PROMISES 9).
+    /// A voter's directory is replaced by an empty one: it must not take part until its own is back (INVARIANTS 9).
     /// </summary>
     private static Action? MountEmptyDirectory(FaultContext context)
     {
@@ -199,7 +199,7 @@ internal static class CrashFaults
 
     /// <summary>
     /// A member's directory is copied, while it runs or between two starts, and some time later the copy takes the
-    /// place of the directory: where every other member can remember what came since, it must not take part (PROMISES
+    /// place of the directory: where every other member can remember what came since, it must not take part (INVARIANTS
     /// 9).
     /// </summary>
     private static Action? RollBackDirectory(FaultContext context)

@@ -76,7 +76,7 @@ internal static class DiskFaults
         };
     }
 
-    /// <summary>The member stops when it comes to it (PROMISES 7), and starts again.</summary>
+    /// <summary>The member stops when it comes to it (INVARIANTS 7), and starts again.</summary>
     private static Action? InjectIOError(FaultContext context, Action<SimulatedHost> inject)
     {
         if (context.LeaderOrRandomHost is not { LosesPowerOnDiskError: false, IsDiskErrorInjected: false } host)

@@ -47,7 +47,7 @@ internal sealed class MemberProcess
 
     public SimulatedHost Host { get; }
 
-    /// <summary>Whether the directory belongs to the cluster (PROMISES 9).</summary>
+    /// <summary>Whether the directory belongs to the cluster (INVARIANTS 9).</summary>
     public BootstrapMachine BootstrapMachine { get; }
 
     /// <summary>The member, once the directory is part of a cluster and has been read.</summary>

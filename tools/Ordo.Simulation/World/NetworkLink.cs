@@ -248,7 +248,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
     /// <summary>
     /// Exchanges greetings, as bytes, and lets both sides judge: a directory that is not the cluster's stays outside
-    /// (PROMISES 9).
+    /// (INVARIANTS 9).
     /// </summary>
     private bool TryHandshake(MemberProcess dialer, MemberProcess acceptor)
     {

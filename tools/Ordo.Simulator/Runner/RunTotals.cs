@@ -86,7 +86,8 @@ internal sealed class RunTotals
     }
 
     /// <summary>
-    /// The kinds of faults, and the events that the checkers need to see (PROMISES 11 asks for the reads), that should
+    /// The kinds of faults, and the events that the checkers need to see (INVARIANTS 11 asks for the reads), that
+    /// should
     /// have happened by now and have not.
     /// </summary>
     public IReadOnlyList<string> GetMissingCoverage() =>

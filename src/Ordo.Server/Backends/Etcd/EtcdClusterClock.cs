@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// The age of the cluster (PROMISES 4) as one member knows it: what etcd told last, and the moment since then.
+/// The age of the cluster (INVARIANTS 4) as one member knows it: what etcd told last, and the moment since then.
 /// </summary>
 /// <remarks>The member that holds the lease key writes its own into etcd each second, and so makes it grow. Every batch
 /// carries that of its sender: a command that got the age of before a quiet night would lose that night of the life of

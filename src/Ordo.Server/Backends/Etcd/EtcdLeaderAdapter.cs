@@ -238,7 +238,7 @@ internal sealed class EtcdLeaderAdapter
     /// Where in the log the commands are that the member lacks, if there are any: behind what it has of each member.
     /// </summary>
     /// <remarks>
-    /// A put that lands before that is a repeat, or comes from an earlier boot: the state drops both (PROMISES 12).
+    /// A put that lands before that is a repeat, or comes from an earlier boot: the state drops both (INVARIANTS 12).
     /// </remarks>
     public List<EtcdKeyRange> GetMissingLogRanges()
     {

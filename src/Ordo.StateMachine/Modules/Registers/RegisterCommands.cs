@@ -148,7 +148,7 @@ public sealed record SetFormatCommand(string RegisterName, string FormatPattern)
 }
 
 /// <summary>Gives the next numbers to documents of one date, all or none. With a key the same request is executed once
-/// (PROMISES 14).</summary>
+/// (INVARIANTS 14).</summary>
 public sealed record IssueNumbersCommand(
     string RegisterName,
     DateOnly DocumentDate,

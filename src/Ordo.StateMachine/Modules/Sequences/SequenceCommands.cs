@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Takes the next ids of a sequence, all or none. With a key the same request is executed once (PROMISES 14).
+/// Takes the next ids of a sequence, all or none. With a key the same request is executed once (INVARIANTS 14).
 /// </summary>
 public sealed record NextIdsCommand(
     string Name,

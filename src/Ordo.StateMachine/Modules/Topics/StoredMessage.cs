@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 
 /// <summary>One message as it is kept. Its data shares the state's memory, which does not change.</summary>
 /// <param name="PublishedAtMs">For people: the clock of the member that took it, in unix milliseconds.</param>
-/// <param name="IsSkippedByReplicas">Whether replicas are to leave it out (PROMISES 21).</param>
+/// <param name="IsSkippedByReplicas">Whether replicas are to leave it out (INVARIANTS 21).</param>
 public readonly record struct StoredMessage(
     long Offset,
     long PublishedAtMs,

@@ -54,7 +54,7 @@ internal sealed class Topic(TopicRow row)
         + Checkpoints.Sum(static checkpoint => checkpoint.SizeBytes)
         + (UploadingCheckpoint?.SizeBytes ?? 0);
 
-    /// <summary>Messages behind this one stay, whatever the limits say (PROMISES 20).</summary>
+    /// <summary>Messages behind this one stay, whatever the limits say (INVARIANTS 20).</summary>
     public long MaxTrimmableOffset =>
         Checkpoints.Count > 0 ? Checkpoints[0].LastCoveredOffset
         : Row.Retention.RequireCheckpoint ? 0

@@ -134,7 +134,7 @@ public sealed record SetConsumerOffsetCommand(
     }
 }
 
-/// <summary>Lets replicas go on behind a message that they cannot apply (PROMISES 21).</summary>
+/// <summary>Lets replicas go on behind a message that they cannot apply (INVARIANTS 21).</summary>
 /// <param name="TopicId">The topic that the offset is of; 0 for whichever has the name.</param>
 public sealed record SkipMessageCommand(string TopicName, long Offset, ulong TopicId = 0) : TopicCommand(TopicName)
 {
@@ -176,7 +176,7 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
 }
 
 /// <summary>
-/// Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (PROMISES 20).
+/// Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (INVARIANTS 20).
 /// </summary>
 /// <param name="TopicId">The ID of the topic that the state was built from, or 0 for whichever topic has the name.</param>
 public sealed record SealCheckpointCommand(

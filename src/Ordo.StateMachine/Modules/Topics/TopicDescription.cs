@@ -22,7 +22,7 @@ public sealed record TopicDescription(
     IReadOnlyDictionary<string, long> NextOffsetByConsumer
 );
 
-/// <summary>Where a reader goes on (PROMISES 19).</summary>
+/// <summary>Where a reader goes on (INVARIANTS 19).</summary>
 /// <param name="TopicId">The topic that the offset belongs to; 0 for whichever has the name.</param>
 /// <param name="NextOffset">The offset; 0 for the first message that is kept.</param>
 public readonly record struct TopicCursor(ulong TopicId, long NextOffset)
