@@ -581,7 +581,7 @@ internal sealed class NodeHost : IAsyncDisposable
         }
         else if (_legacyForwarder.LegacyAddresses.Contains(envelope.To.Address))
         {
-            _legacyForwarder.ForwardOrAnswerMessage(envelope);
+            _legacyForwarder.ForwardOrRespond(envelope);
         }
         else
         {

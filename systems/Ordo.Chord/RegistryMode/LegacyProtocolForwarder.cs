@@ -59,7 +59,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     }
 
     /// <summary>Takes a message for such a node; the loop calls this.</summary>
-    public void ForwardOrAnswerMessage(Envelope envelope)
+    public void ForwardOrRespond(Envelope envelope)
     {
         var (from, to, message) = envelope;
         switch (message)

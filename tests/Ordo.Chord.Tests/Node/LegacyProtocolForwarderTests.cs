@@ -36,7 +36,7 @@ public sealed class LegacyProtocolForwarderTests
             IsRetry: false
         );
 
-        forwarder.ForwardOrAnswerMessage(new Envelope(origin, target, save));
+        forwarder.ForwardOrRespond(new Envelope(origin, target, save));
 
         var outcome = Assert.IsType<OperationOutcome>((await reply.Task).Message);
         Assert.Equal(owner, IdSpace.ToLegacyId(outcome.Owner!.Id));
