@@ -24,6 +24,11 @@ public sealed class ClusterSimulationTests
     public void A_replaced_member_that_is_slower_than_the_clients_catches_up_when_they_stop() =>
         SimulateSeedsAndAssertSuccess(firstSeed: 731821459, count: 1);
 
+    [Fact]
+    [Tier(TestTier.All)]
+    public void Cluster_with_a_hung_disk_serves_again_after_a_slow_snapshot_transfer() =>
+        SimulateSeedsAndAssertSuccess(firstSeed: 1189179790, count: 1);
+
     private static void SimulateSeedsAndAssertSuccess(ulong firstSeed, int count)
     {
         using var output = new StringWriter();

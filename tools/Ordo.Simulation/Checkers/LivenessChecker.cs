@@ -33,7 +33,7 @@ internal sealed class LivenessChecker
     /// </summary>
     public static void CheckProgressDuringFault(string fault, TimeSpan sinceLastResponse, TimeSpan electionTimeout)
     {
-        if (sinceLastResponse > TimeSpan.FromSeconds(1) + (8 * electionTimeout))
+        if (sinceLastResponse > GetMaxStall(electionTimeout))
         {
             throw new InvariantViolationException(
                 nameof(LivenessChecker),
@@ -41,6 +41,9 @@ internal sealed class LivenessChecker
             );
         }
     }
+
+    /// <summary>How long clients may go without a result while a healthy quorum exists.</summary>
+    public static TimeSpan GetMaxStall(TimeSpan electionTimeout) => TimeSpan.FromSeconds(1) + (8 * electionTimeout);
 
     private static string FormatAppliedIndex(LogIndex? index) => index?.ToString() ?? "nothing";
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Ordo.Primitives;
+using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Replication.Wire;
 
@@ -203,6 +204,11 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
                 "Codec",
                 $"a message from {SourceMemberId} to {TargetMemberId} cannot be read"
             );
+        }
+
+        if (message is SnapshotChunk)
+        {
+            world.LastSnapshotChunkAt = world.EventQueue.Now;
         }
 
         world.Trace.WriteLine($"M{TargetMemberId} <- M{SourceMemberId} {message}");

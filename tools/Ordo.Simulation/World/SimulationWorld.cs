@@ -98,6 +98,9 @@ internal sealed partial class SimulationWorld
     /// <summary>When a client last got the result of a command.</summary>
     public Instant LastCommandResultAt { get; set; }
 
+    /// <summary>When a member last received a chunk of a snapshot.</summary>
+    public Instant LastSnapshotChunkAt { get; set; }
+
     /// <summary>From here on no client begins anything new.</summary>
     public Instant ClientsStopAt { get; private set; } = Instant.DistantFuture;
 
@@ -292,12 +295,32 @@ internal sealed partial class SimulationWorld
         }
 
         RunUntil(until);
+        WaitWhileSnapshotTransferBlocksQuorum();
         LivenessChecker.CheckProgressDuringFault(
             kind.Name,
             EventQueue.Now - LastCommandResultAt,
             Profile.MinElectionTimeout
         );
         heal?.Invoke();
+    }
+
+    /// <summary>Keeps running while clients get no results and a member is still receiving a snapshot.</summary>
+    /// <remarks>
+    /// That member cannot be part of a quorum yet, and small chunks on a reordering network can take many seconds. The
+    /// disk stays hung meanwhile. A transfer that stops or never ends therefore still fails the check that follows.
+    /// </remarks>
+    private void WaitWhileSnapshotTransferBlocksQuorum()
+    {
+        var maxStall = LivenessChecker.GetMaxStall(Profile.MinElectionTimeout);
+        var deadline = EventQueue.Now + ConvergenceTimeout;
+        while (
+            EventQueue.Now - LastCommandResultAt > maxStall
+            && EventQueue.Now - LastSnapshotChunkAt <= maxStall
+            && EventQueue.Now < deadline
+        )
+        {
+            RunUntil(EventQueue.Now + TimeSpan.FromMilliseconds(100));
+        }
     }
 
     private void RunUntilMinOperations()
