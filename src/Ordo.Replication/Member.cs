@@ -8,7 +8,7 @@ namespace Ordo.Replication;
 /// <summary>
 /// One member of a cluster, as a machine: <see cref="Step"/> with <see cref="EndStep"/> is its whole behaviour.
 /// </summary>
-/// <remarks>The shell around it (<c>Hosting.MemberHost</c>, in tests the simulator's world) only moves bytes and time,
+/// <remarks>The event loop around it (<c>MemberHost</c>, in tests the simulator's world) only moves bytes and time,
 /// and stops the member when one of the two throws. It submits commands to a <see cref="ReplicatedLog"/> and applies to its
 /// state what comes out. INVARIANTS 5, 6 and 13 are kept here.</remarks>
 public sealed class Member
