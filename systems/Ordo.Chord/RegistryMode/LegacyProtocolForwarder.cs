@@ -22,6 +22,10 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
     /// </summary>
     private const int MaxInFlightCalls = 1024;
 
+    /// <summary>How often a put tries to save its text after it has removed the old one.</summary>
+    private const int MaxSaveAttempts = 4;
+
+    private static readonly TimeSpan SaveRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Dictionary<string, LegacyProtocolClient> _clientsByAddress = [];
@@ -116,7 +120,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                     CreateOutcome(
                         operation,
                         to,
-                        OutcomeKind.Rejected,
+                        GetOutcomeOfUnsentOperation(operation),
                         $"{FormatNode(to)} has too much to do: try again"
                     )
                 )
@@ -179,7 +183,9 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
         }
         catch (RpcException failure)
         {
-            var kind = PeerChannel.IsConnectFailure(failure) ? OutcomeKind.Rejected : OutcomeKind.Unknown;
+            var kind = PeerChannel.IsConnectFailure(failure)
+                ? GetOutcomeOfUnsentOperation(operation)
+                : OutcomeKind.Unknown;
             outcome = CreateOutcome(operation, node, kind, $"{FormatNode(node)}: {failure.Status.Detail}");
         }
         catch (ObjectDisposedException)
@@ -223,13 +229,7 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                     saved.State ? OutcomeKind.Success : OutcomeKind.AlreadyExists
                 );
             case OperationKind.Put:
-                await peer.RemoveAsync(operation.Key);
-                var put = await peer.SaveAsync(operation.Key, operation.Text ?? "");
-                return CreateOutcome(
-                    operation,
-                    ResolveOwner(put.Message, node, table),
-                    put.State ? OutcomeKind.Success : OutcomeKind.AlreadyExists
-                );
+                return await PutAsync(peer, node, operation, table);
             case OperationKind.Remove:
                 var removed = await peer.RemoveAsync(operation.Key);
                 return CreateOutcome(
@@ -248,6 +248,64 @@ internal sealed class LegacyProtocolForwarder(ChordOptions options, Action<Envel
                 );
         }
     }
+
+    /// <summary>Stores a text whether or not the key exists.</summary>
+    /// <remarks>
+    /// The legacy protocol can neither overwrite nor read a text. An existing key must therefore be removed and saved
+    /// again, and the old text cannot be restored if the save fails. This method removes a key only after the node has
+    /// reported that it exists. From then on it retries the save, and never reports that the put had no effect.
+    /// </remarks>
+    /// <exception cref="RpcException">A call failed, and no remove can have reached the node.</exception>
+    private async Task<OperationOutcome> PutAsync(
+        LegacyProtocolClient peer,
+        NodeRef node,
+        Operation operation,
+        RegistryView? table
+    )
+    {
+        var text = operation.Text ?? "";
+        var saved = await peer.SaveAsync(operation.Key, text);
+        if (saved.State)
+        {
+            return CreateOutcome(operation, ResolveOwner(saved.Message, node, table), OutcomeKind.Success);
+        }
+
+        var cause = "another write stored a text first";
+        try
+        {
+            await peer.RemoveAsync(operation.Key);
+        }
+        catch (RpcException failure) when (!PeerChannel.IsConnectFailure(failure))
+        {
+            cause = failure.Status.Detail; // The node may have removed the key, so the save must still follow.
+        }
+
+        for (var attempt = 1; attempt <= MaxSaveAttempts; attempt++)
+        {
+            try
+            {
+                saved = await peer.SaveAsync(operation.Key, text);
+                break;
+            }
+            catch (RpcException failure)
+            {
+                cause = failure.Status.Detail;
+                await Task.Delay(SaveRetryDelay);
+            }
+        }
+
+        // If the key exists now, it holds the old text, ours from a save whose response was lost, or another writer's.
+        var error =
+            $"the old text may have been removed from {FormatNode(node)}, "
+            + $"and saving the new one was not confirmed: {cause}";
+        return saved.State
+            ? CreateOutcome(operation, ResolveOwner(saved.Message, node, table), OutcomeKind.Success)
+            : CreateOutcome(operation, node, OutcomeKind.Unknown, error);
+    }
+
+    /// <summary>A retried write cannot be rejected, because another node may have applied an earlier attempt.</summary>
+    private static OutcomeKind GetOutcomeOfUnsentOperation(Operation operation) =>
+        operation.Kind.IsWrite() && operation.IsRetry ? OutcomeKind.Unknown : OutcomeKind.Rejected;
 
     private string FormatNode(NodeRef node) => $"node {options.IdSpace.FormatId(node.Id)} at {node.Address}";
 

@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using Grpc.Core;
 using Ordo.Chord.Core;
 using Ordo.Chord.Core.Messages;
 using Ordo.Chord.Legacy;
@@ -19,26 +21,128 @@ public sealed class LegacyProtocolForwarderTests
     {
         await using var peer = new FakePeer { SaveHandler = _ => new save_output { State = true, Message = response } };
         await peer.StartAsync();
+
+        var outcome = await ForwardAsync(peer, OperationKind.PutIfAbsent);
+
+        Assert.Equal(owner, IdSpace.ToLegacyId(outcome.Owner!.Id));
+    }
+
+    [Fact]
+    public async Task A_put_of_a_new_key_removes_nothing()
+    {
+        await using var peer = new FakePeer { SaveHandler = _ => new save_output { State = true } };
+        await peer.StartAsync();
+
+        // The peer has no handler for remove, so that call would fail.
+        Assert.Equal(OutcomeKind.Success, (await ForwardAsync(peer, OperationKind.Put)).Kind);
+    }
+
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(2, false)]
+    [InlineData(0, true)]
+    public async Task A_put_stores_the_new_text_despite_failures_after_the_remove(
+        int failedSaves,
+        bool losesRemoveReply
+    )
+    {
+        string? storedText = "old";
+        await using var peer = new FakePeer
+        {
+            RemoveHandler = () =>
+            {
+                storedText = null;
+                return losesRemoveReply ? throw Unavailable() : new remove_output { State = true };
+            },
+            SaveHandler = request =>
+            {
+                var isAbsent = storedText is null;
+                if (isAbsent && failedSaves-- > 0)
+                {
+                    throw Unavailable();
+                }
+
+                storedText ??= request.Text;
+                return new save_output { State = isAbsent };
+            },
+        };
+        await peer.StartAsync();
+
+        var outcome = await ForwardAsync(peer, OperationKind.Put);
+
+        Assert.Equal((OutcomeKind.Success, "text"), (outcome.Kind, storedText));
+
+        static RpcException Unavailable() => new(new Status(StatusCode.Unavailable, "try again"));
+    }
+
+    [Fact]
+    public async Task A_put_has_an_unknown_outcome_if_the_node_becomes_unreachable_after_the_remove()
+    {
+        FakePeer? peer = null;
+        Task? stopped = null;
+        peer = new FakePeer
+        {
+            SaveHandler = _ => new save_output { State = false },
+            RemoveHandler = () =>
+            {
+                // A graceful shutdown closes the port, but still delivers the response to this call.
+                stopped = peer!.DisposeAsync().AsTask();
+                SpinWait.SpinUntil(() => RefusesConnections(peer));
+                return new remove_output { State = true };
+            },
+        };
+        await peer.StartAsync();
+
+        var outcome = await ForwardAsync(peer, OperationKind.Put);
+        await stopped!;
+
+        Assert.Equal(OutcomeKind.Unknown, outcome.Kind);
+        Assert.Contains("old text may have been removed", outcome.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_write_to_an_unreachable_node_is_rejected_only_on_its_first_attempt()
+    {
+        await using var peer = new FakePeer(); // It is not started, so nothing listens at its address.
+
+        Assert.Equal(OutcomeKind.Rejected, (await ForwardAsync(peer, OperationKind.Put)).Kind);
+        Assert.Equal(OutcomeKind.Unknown, (await ForwardAsync(peer, OperationKind.Put, isRetry: true)).Kind);
+    }
+
+    private static async Task<OperationOutcome> ForwardAsync(FakePeer peer, OperationKind kind, bool isRetry = false)
+    {
         var origin = new NodeRef(IdSpace.NumberToId(2), "127.0.0.1:1");
         var target = new NodeRef(IdSpace.NumberToId(26), $"{peer.Address}");
-        var reply = new TaskCompletionSource<Envelope>();
+        var reply = new TaskCompletionSource<Envelope>(TaskCreationOptions.RunContinuationsAsynchronously);
         using var forwarder = new LegacyProtocolForwarder(new ChordOptions(IdSpace), reply.SetResult);
-        var save = new Operation(
+        var operation = new Operation(
             origin,
             RequestId: 1,
-            OperationKind.PutIfAbsent,
+            kind,
             "key",
             IdSpace.NumberToId(30),
             "text",
             OperationId: 1,
             [origin],
             IsAddressedToOwner: false,
-            IsRetry: false
+            isRetry
         );
 
-        forwarder.ForwardOrRespond(new Envelope(origin, target, save));
+        forwarder.ForwardOrRespond(new Envelope(origin, target, operation));
 
-        var outcome = Assert.IsType<OperationOutcome>((await reply.Task).Message);
-        Assert.Equal(owner, IdSpace.ToLegacyId(outcome.Owner!.Id));
+        return Assert.IsType<OperationOutcome>((await reply.Task).Message);
+    }
+
+    private static bool RefusesConnections(FakePeer peer)
+    {
+        try
+        {
+            using var client = new TcpClient(peer.Address.Host, peer.Address.Port);
+            return false;
+        }
+        catch (SocketException)
+        {
+            return true;
+        }
     }
 }
