@@ -54,7 +54,9 @@ internal sealed unsafe class LinuxBatchingUdpSocket : UdpSocket
         _wakeEventFd = CreateEventFd(0, EventFdFlags);
         if (_wakeEventFd.IsInvalid)
         {
-            throw new SocketException(Marshal.GetLastPInvokeError());
+            var error = Marshal.GetLastPInvokeError();
+            Dispose(); // The native buffers are already allocated, and no finalizer would free them.
+            throw new SocketException(error);
         }
 
         // A system that does not know it gives the datagrams one by one.

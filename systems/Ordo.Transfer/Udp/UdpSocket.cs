@@ -19,6 +19,8 @@ internal abstract class UdpSocket : IDisposable
     /// </summary>
     private const int SocketBufferSize = 4 << 20;
 
+    private bool _isDisposed;
+
     protected UdpSocket(Socket socket)
     {
         Socket = socket;
@@ -99,10 +101,15 @@ internal abstract class UdpSocket : IDisposable
 
     public void Dispose()
     {
-        Dispose(disposing: true);
+        // A derived class may own native memory, which must be freed only once.
+        if (!Interlocked.Exchange(ref _isDisposed, true))
+        {
+            Dispose(disposing: true);
+        }
+
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Closes the socket and what belongs to it.</summary>
+    /// <summary>Closes the socket and releases its resources. It is called at most once.</summary>
     protected virtual void Dispose(bool disposing) => Socket.Dispose();
 }

@@ -58,6 +58,18 @@ public sealed class UdpSocketTests
         waiter.Join();
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Dispose_can_be_called_twice(bool isBatched)
+    {
+        var port = OpenPort(isBatched && OperatingSystem.IsLinux(), EphemeralLoopbackEndPoint);
+        port.Dispose();
+
+        // Freeing the native buffers a second time would crash the test process.
+        Assert.Null(Record.Exception(port.Dispose));
+    }
+
     private static UdpSocket OpenPort(bool isBatched, IPEndPoint local) =>
         isBatched
             ? new LinuxBatchingUdpSocket(UdpSocket.CreateBoundSocket(local))
