@@ -1,6 +1,7 @@
 using System.Xml.Linq;
 using Ordo.Chord.Simulator.Charts;
 using Ordo.Chord.Simulator.Experiments;
+using Ordo.Simulation;
 using Experiment = Ordo.Chord.Simulator.Experiments.IExperiment;
 
 namespace Ordo.Chord.Tests.Scale;
@@ -27,6 +28,16 @@ public sealed class ScaleExperimentTests
     [Fact]
     public void Lookups_find_the_first_live_successor_after_half_the_nodes_fail() =>
         RunExperimentAndVerifyReport(new MassFailureExperiment(), targetCount: 1);
+
+    [Fact]
+    public void Mass_failure_experiment_fails_if_the_ring_does_not_stabilize()
+    {
+        var experiment = new MassFailureExperiment { StabilizationTimeout = TimeSpan.Zero };
+
+        var failure = Assert.Throws<InvariantViolationException>(() => experiment.Run(SmallRingSettings));
+
+        Assert.Contains("did not stabilize", failure.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Lookups_find_the_owner_under_churn() =>

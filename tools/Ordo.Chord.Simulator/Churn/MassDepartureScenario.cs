@@ -99,7 +99,14 @@ internal static class MassDepartureScenario
         var address = ChordSimulationWorld.GetHostAddress(world.Hosts.Count);
         var nodes = Enumerable.Range(0, virtualNodes).Select(_ => world.AddNode(address)).ToList();
         nodes.ForEach(node => node.Join(NodeRef.WithUnknownId(world.Hosts[0].Address)));
-        world.RunUntil(() => nodes.TrueForAll(node => node.IsOnRing), ConvergenceTimeout, TimeSpan.FromMilliseconds(1));
+        var pollInterval = TimeSpan.FromMilliseconds(1);
+        if (!world.RunUntil(() => nodes.TrueForAll(node => node.IsOnRing), ConvergenceTimeout, pollInterval))
+        {
+            throw new InvariantViolationException(
+                "Convergence",
+                $"the nodes at {address} have not joined after {ConvergenceTimeout.TotalSeconds} s"
+            );
+        }
     }
 
     /// <summary>Ends the processes whose nodes have all left.</summary>

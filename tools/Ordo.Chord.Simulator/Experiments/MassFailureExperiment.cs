@@ -30,9 +30,10 @@ internal sealed class MassFailureExperiment : IExperiment
     /// <summary>Before the first node of all looks at its neighbours.</summary>
     private static readonly TimeSpan LookupBatchDuration = (StabilizeInterval / 2) - (DelayBeforeFailure * 2);
 
-    private static readonly TimeSpan StabilizationTimeout = TimeSpan.FromHours(2);
-
     private static readonly double[] KilledNodeFractions = [0, 0.1, 0.2, 0.3, 0.4, 0.5];
+
+    /// <summary>The simulated time within which the surviving nodes must form a correct ring again.</summary>
+    public TimeSpan StabilizationTimeout { get; init; } = TimeSpan.FromHours(2);
 
     /// <inheritdoc/>
     public string Name => "mass failure";
@@ -45,7 +46,8 @@ internal sealed class MassFailureExperiment : IExperiment
         foreach (var fraction in KilledNodeFractions)
         {
             scale.ProgressWriter.WriteLine($"  {NumberText.FormatPercent(fraction, 0)} of {scale.NodeCount} nodes die");
-            measurements.Add(new FailureTrial(scale.Seed, scale.NodeCount).KillAndMeasure(fraction, lookups));
+            var trial = new FailureTrial(scale.Seed, scale.NodeCount);
+            measurements.Add(trial.KillAndMeasure(fraction, lookups, StabilizationTimeout));
         }
 
         return new ReportSection(
@@ -251,7 +253,7 @@ internal sealed class MassFailureExperiment : IExperiment
             _survivorRefs = [];
         }
 
-        public Measurement KillAndMeasure(double fraction, int lookups)
+        public Measurement KillAndMeasure(double fraction, int lookups, TimeSpan stabilizationTimeout)
         {
             _world.RunFor(DelayBeforeFailure);
             var failedAt = _world.Now;
@@ -263,7 +265,14 @@ internal sealed class MassFailureExperiment : IExperiment
             }
 
             var before = RunLookups(keyIds);
-            _world.RunUntil(IsStabilized, StabilizationTimeout, ChordPaperSetup.MaintenanceInterval);
+            if (!_world.RunUntil(IsStabilized, stabilizationTimeout, ChordPaperSetup.MaintenanceInterval))
+            {
+                throw new Ordo.Simulation.InvariantViolationException(
+                    "MassFailure",
+                    $"the ring of {_survivors.Length} survivors did not stabilize within {stabilizationTimeout}"
+                );
+            }
+
             var stabilizationTime = _world.Now - failedAt;
             return new Measurement(
                 fraction,
