@@ -7,7 +7,7 @@ tests:
     input_series:
       - { series: 'up{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_running{job="ordo", instance="a"}', values: "1x200" }
-      - { series: 'ordo_leader{job="ordo", instance="a"}', values: "1x200" }
+      - { series: 'ordo_backend_healthy{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "1x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "9e9-1000x200" }
@@ -38,7 +38,7 @@ tests:
     interval: 30s
     input_series:
       - { series: 'up{job="ordo", instance="b"}', values: "0x200" }
-      - { series: 'ordo_leader{job="ordo", instance="a"}', values: "0x200" }
+      - { series: 'ordo_backend_healthy{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_leader_changes_total{job="ordo", instance="a"}', values: "0+1x200" }
       - { series: 'ordo_disk_has_free_space{job="ordo", instance="a"}', values: "0x200" }
       - { series: 'ordo_disk_free_bytes{job="ordo", instance="a"}', values: "15e9-50e6x200" }

@@ -10,11 +10,11 @@ groups:
   - name: ordo
     rules:
       - alert: OrdoNoLeader
-        expr: max by (job) (ordo_leader) == 0
+        expr: max by (job) (ordo_backend_healthy) == 0
         for: 30s
         labels: { severity: page }
         annotations:
-          summary: "No member of {{ $labels.job }} knows a leader: all writes wait."
+          summary: "No member of {{ $labels.job }} knows a leader or a healthy etcd: all writes wait."
           action: "See which members run and reach each other: ordo cluster status. A majority must."
 
       - alert: OrdoMemberDown

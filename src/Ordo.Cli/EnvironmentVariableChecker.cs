@@ -51,16 +51,16 @@ internal static class EnvironmentVariableChecker
     private static bool IsUnknown(string name) =>
         name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
         && !KnownCliVariableNames.Contains(name, StringComparer.OrdinalIgnoreCase)
-        && !SettingDefinitions.IsKnownKey(
+        && !Settings.IsKnownKey(
             name[Prefix.Length..].Replace("__", ":", StringComparison.Ordinal),
-            SettingDefinitions.ForStandaloneServer
+            SettingScope.Standalone
         );
 
     private static string? FindSimilarName(string name)
     {
-        var settings = SettingDefinitions.ForStandaloneServer.Select(setting =>
-            Prefix + setting.Key.Replace(":", "__", StringComparison.Ordinal).ToUpperInvariant()
-        );
+        var settings = Settings
+            .In(SettingScope.Standalone)
+            .Select(setting => Prefix + setting.Key.Replace(":", "__", StringComparison.Ordinal).ToUpperInvariant());
         var closest = KnownCliVariableNames.Concat(settings).MinBy(DistanceTo)!;
         return DistanceTo(closest) <= MaxEditDistance ? closest : null;
 

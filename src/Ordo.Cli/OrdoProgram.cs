@@ -4,8 +4,8 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using System.Net.Sockets;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
-using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli;
@@ -67,8 +67,11 @@ internal static class OrdoProgram
         {
             return CommandException.FailureExitCode;
         }
-        catch (Exception failure)
-            when (failure is IOException or UnauthorizedAccessException or SocketException or OrdoException)
+        catch (Exception failure) when (ClientErrors.IsClientError(failure))
+        {
+            return PrintErrorAndReturnExitCode(ClientErrors.GetMessage(failure), CommandException.FailureExitCode);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or SocketException)
         {
             return PrintErrorAndReturnExitCode(failure.Message, CommandException.FailureExitCode);
         }

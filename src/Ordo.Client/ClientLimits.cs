@@ -177,6 +177,14 @@ internal static class ClientLimits
         }
     }
 
+    public static void CheckExpectedOffset(long? expectedOffset)
+    {
+        if (expectedOffset is { } offset)
+        {
+            ArgumentOutOfRangeException.ThrowIfLessThan(offset, 1, nameof(expectedOffset));
+        }
+    }
+
     public static void CheckCheckpointSize(ReadOnlyMemory<byte> state)
     {
         if (state.Length > MaxCheckpointBytes)

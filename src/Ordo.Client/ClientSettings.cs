@@ -5,7 +5,7 @@ using Ordo.Shared;
 
 namespace Ordo.Client;
 
-/// <summary>Options that were checked, with the clock and the chance that tests replace.</summary>
+/// <summary>Validated options, with a clock and a random number generator that tests can replace.</summary>
 internal sealed record ClientSettings(
     IReadOnlyList<Uri> Endpoints,
     Guid? ClusterId,
@@ -20,10 +20,15 @@ internal sealed record ClientSettings(
     private static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromMinutes(10);
 
-    /// <summary>What says who asks; null for nothing.</summary>
+    public RetryPolicy RetryPolicy { get; init; } = new(Random);
+
+    /// <summary>The bearer token, or null.</summary>
     public string? AccessToken { get; init; }
 
     public X509Certificate2? ClientCertificate { get; init; }
+
+    /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
+    public bool UseSessions { get; init; } = true;
 
     /// <summary>How long other listed members may take, before the first id, to say which cluster is theirs.</summary>
     public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
@@ -93,6 +98,7 @@ internal sealed record ClientSettings(
         )
         {
             AccessToken = options.Token,
+            UseSessions = options.UseSessions,
             ClientCertificate = string.IsNullOrEmpty(options.Certificate)
                 ? null
                 : PemCertificate.Load(options.Certificate, options.CertificateKey),

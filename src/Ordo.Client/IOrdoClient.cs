@@ -1,58 +1,71 @@
 namespace Ordo.Client;
 
-/// <summary>A cluster as a program uses it.</summary>
+/// <summary>Provides access to the sequences and topics of an Ordo cluster.</summary>
 /// <remarks>
-/// One instance serves a whole process: it is safe for any number of threads, and callers that ask at the same time
-/// share its connection. It has no state of the cluster's, so that a test can stand in for it.
+/// Use one instance for the whole process. It is thread-safe, and concurrent calls share one connection. It caches no
+/// state of the cluster.
 /// </remarks>
 public interface IOrdoClient : IAsyncDisposable
 {
-    /// <summary>A sequence by its name; nothing is asked of the cluster.</summary>
-    /// <remarks>The sequence need not exist: its first <c>NextAsync</c> creates it with start 1 and step 1.</remarks>
-    /// <param name="name">1 to 200 characters out of <c>A-Z a-z 0-9 . _ : -</c>.</param>
-    /// <param name="mustExist">
-    /// Whether <c>NextAsync</c> of an unknown sequence is refused instead of creating it.
-    /// </param>
-    /// <exception cref="ArgumentException">That is no name of a sequence.</exception>
+    /// <summary>Gets the administrative operations: users, quotas, members, backups and restore fences.</summary>
+    OrdoAdmin Admin { get; }
+
+    /// <summary>Returns a handle to a sequence, without contacting the cluster.</summary>
+    /// <remarks>By default, the first <c>NextAsync</c> creates a missing sequence with start 1 and step 1.</remarks>
+    /// <param name="name">1 to 200 characters from <c>A-Z a-z 0-9 . _ : -</c>.</param>
+    /// <param name="mustExist">Whether <c>NextAsync</c> rejects a missing sequence instead of creating it.</param>
+    /// <returns>A thread-safe handle.</returns>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
     ISequence GetSequence(string name, bool mustExist = false);
 
-    /// <summary>All sequences in the ordinal order of their names.</summary>
-    /// <remarks>They are read in pages: one that is created or removed meanwhile may be there or not.</remarks>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <summary>Lists all sequences.</summary>
+    /// <remarks>
+    /// The list is read in pages, so a sequence that is created or removed meanwhile may or may not appear.
+    /// </remarks>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The sequences in the ordinal order of their names.</returns>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     IAsyncEnumerable<SequenceInfo> ListSequencesAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>A topic by its name; nothing is asked of the cluster.</summary>
-    /// <remarks>The topic need not exist: its first message creates it.</remarks>
-    /// <param name="name">1 to 200 characters out of <c>A-Z a-z 0-9 . _ : -</c>.</param>
+    /// <summary>Returns a handle to a topic, without contacting the cluster.</summary>
+    /// <param name="name">1 to 200 characters from <c>A-Z a-z 0-9 . _ : -</c>.</param>
     /// <param name="mustExist">
-    /// Whether an unknown topic is an error. By default, publishing creates the topic and reading waits for it.
+    /// Whether a missing topic is an error. By default, publishing creates the topic and reading waits for it.
     /// </param>
-    /// <exception cref="ArgumentException">That is no name of a topic.</exception>
+    /// <returns>A thread-safe handle.</returns>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
     ITopic GetTopic(string name, bool mustExist = false);
 
-    /// <summary>
-    /// All topics in the ordinal order of their names, read in pages as <see cref="ListSequencesAsync"/> reads.
-    /// </summary>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <summary>Lists all topics.</summary>
+    /// <remarks>
+    /// The list is read in pages, so a topic that is created or removed meanwhile may or may not appear.
+    /// </remarks>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The topics in the ordinal order of their names.</returns>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     IAsyncEnumerable<TopicInfo> ListTopicsAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>The members and who leads, as the member that answers sees it.</summary>
+    /// <summary>Describes the members and the leader, as the responding member sees them.</summary>
     /// <remarks>
-    /// It answers without a leader, too, and while its cluster is being formed, without a <see cref="ClusterInfo.Id"/>.
+    /// This works without a leader. Before the cluster is bootstrapped, <see cref="ClusterInfo.Id"/> is null.
     /// </remarks>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The description of the cluster.</returns>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<ClusterInfo> DescribeClusterAsync(CancellationToken cancellationToken = default);
 }
 
 /// <summary>A cluster as one of its members sees it.</summary>
 /// <param name="Id">The cluster's id, made once when it was formed; null while it is not formed.</param>
-/// <param name="LeaderId">The number of the leader; null when none is known.</param>
+/// <param name="LeaderId">The number of the leader; null when none is known or the backend has none.</param>
 /// <param name="Term">The term the leader was elected in.</param>
 /// <param name="RespondingMemberId">The member that answered.</param>
 /// <param name="Members">All members by number.</param>
@@ -62,7 +75,20 @@ public sealed record ClusterInfo(
     long Term,
     int RespondingMemberId,
     IReadOnlyList<ClusterMember> Members
-);
+)
+{
+    /// <summary>The log backend and its health, or null if the member did not report it.</summary>
+    public ClusterBackend? Backend { get; init; }
+}
+
+/// <summary>The log backend of a cluster, as one member sees it.</summary>
+/// <param name="Name"><c>raft</c> or <c>etcd</c>.</param>
+/// <param name="Endpoints">
+/// The servers of an external backend. Empty if the members replicate the log themselves.
+/// </param>
+/// <param name="IsHealthy">Whether the member can have commands committed.</param>
+/// <param name="Detail">Why the backend is not healthy, or an empty string if it is.</param>
+public sealed record ClusterBackend(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail);
 
 /// <summary>One member of a cluster.</summary>
 /// <param name="Id">Its number.</param>
@@ -70,4 +96,8 @@ public sealed record ClusterInfo(
 /// <param name="IsVoter">Whether it has a vote.</param>
 /// <param name="AppliedIndex">The last log entry that its state has applied, as far as the answering member knows.</param>
 /// <param name="Address">Host and port of its API.</param>
-public sealed record ClusterMember(int Id, string Role, bool IsVoter, long AppliedIndex, string Address);
+public sealed record ClusterMember(int Id, string Role, bool IsVoter, long AppliedIndex, string Address)
+{
+    /// <summary>The member's software version, or an empty string if it is unknown.</summary>
+    public string Version { get; init; } = "";
+}

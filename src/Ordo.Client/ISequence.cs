@@ -1,40 +1,44 @@
 namespace Ordo.Client;
 
-/// <summary>
-/// A named counter of the cluster: its ids come in one order for all callers, one step apart, without a gap, each once.
-/// </summary>
+/// <summary>A named counter that issues each ID once, in one order for all callers, and without gaps.</summary>
 /// <remarks>
-/// A call that finds a member gone, or no leader, goes on with another member until the client's time-out. Asking again
-/// is safe: within a client by its session, across processes and restarts by a key. Cancelling ends the wait; what was
-/// asked for may be done all the same.
+/// If a member fails or there is no leader, the client retries until its timeout, and the call takes effect at most
+/// once. Use an idempotency key to retry safely after a timeout or from another process.
 /// </remarks>
-public interface ISequence
+public partial interface ISequence
 {
-    /// <summary>Its name.</summary>
+    /// <summary>Gets the name of the sequence.</summary>
     string Name { get; }
 
-    /// <summary>The next id.</summary>
+    /// <summary>Issues the next ID.</summary>
     /// <param name="idempotencyKey">
-    /// 1 to 200 visible ASCII characters that name the business deed this id is for, such as an order's number; null
-    /// for none. The same key gets the same id from any process, for 7 days unless the sequence says otherwise.
+    /// A key of 1 to 200 visible ASCII characters, such as an order number, or null. A retry with the same key returns
+    /// the same ID in any process, for the sequence's key retention of 7 days by default.
     /// </param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The ID.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoUnavailableException">No id was given.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// No id was given, and asking again changes nothing: the sequence is exhausted, …
+    /// No ID was issued, for example because the sequence is exhausted.
     /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
-    /// An id may have been given: the time-out passed after the request had left.
+    /// An ID may have been issued. Retry with the same idempotency key.
     /// </exception>
     /// <exception cref="OrdoCanceledException">
-    /// The token was cancelled after the request had left; the exception tells more.
+    /// The call was canceled after its request was sent. The exception reports the eventual outcome.
     /// </exception>
-    /// <exception cref="OperationCanceledException">The token was cancelled before: no id was given.</exception>
+    /// <exception cref="OperationCanceledException">The call was canceled, and nothing happened.</exception>
     ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default);
 
-    /// <summary>The next <paramref name="count"/> ids, with nobody else's between them.</summary>
-    /// <param name="count">How many: 1 to 100 000.</param>
-    /// <param name="idempotencyKey">As for one id.</param>
+    /// <summary>Issues a range of consecutive IDs.</summary>
+    /// <param name="count">The number of IDs, from 1 to 100,000.</param>
+    /// <param name="idempotencyKey">
+    /// A key of 1 to 200 visible ASCII characters, or null. A retry with the same key returns the same IDs in any
+    /// process.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The IDs.</returns>
     /// <inheritdoc cref="NextAsync(string?, CancellationToken)" path="/exception"/>
     ValueTask<IdRange> NextAsync(
         int count,
@@ -42,16 +46,23 @@ public interface ISequence
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>The next numbers of a sequence with a format, for documents of one date: <see cref="IdRange.FormattedNumbers"/>
-    /// has them as they are printed.</summary>
+    /// <summary>Issues formatted numbers from a register, which is a sequence with a format.</summary>
+    /// <remarks>
+    /// The request is rejected if the sequence has no format, the period is closed, or a number of the idempotency key
+    /// has been voided.
+    /// </remarks>
     /// <param name="date">
-    /// What the documents are dated, 2001 to 2099: its period gives the numbers. It is yours to say, in the time zone
-    /// of your business. <see cref="IdRange.DocumentDate"/> is what they must bear.
+    /// The date of the documents in the time zone of your business, from 2001 to 2099. It selects the period.
     /// </param>
-    /// <param name="idempotencyKey">As for one id; the same key gets the same numbers whatever date it comes with.</param>
-    /// <param name="count">How many: 1 to 1000.</param>
-    /// <exception cref="OrdoRejectedException">No number was given: the sequence has no format, the period is closed, a
-    /// number of the key is void, …</exception>
+    /// <param name="idempotencyKey">
+    /// A key as for a single ID, or null. A retry returns the same numbers even if its date differs.
+    /// </param>
+    /// <param name="count">The number of documents, from 1 to 1,000.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>
+    /// The numbers in <see cref="IdRange.FormattedNumbers"/>, and the date that the documents must carry in
+    /// <see cref="IdRange.DocumentDate"/>.
+    /// </returns>
     /// <inheritdoc cref="NextAsync(string?, CancellationToken)" path="/exception"/>
     ValueTask<IdRange> NextAsync(
         DateOnly date,
@@ -60,33 +71,52 @@ public interface ISequence
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Marks a number that never became a document. It is never given again, not to its key either.</summary>
-    /// <remarks>A document that was issued is not voided: another one with a number of its own takes it back.</remarks>
-    /// <param name="number">As it is printed.</param>
-    /// <param name="reason">Why, for whoever asks for it in years: 1 to 500 characters on one line.</param>
-    /// <exception cref="OrdoRejectedException">The number is void already, archived, or was never given.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not marked.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been marked.</exception>
-    Task VoidNumberAsync(string number, string reason, CancellationToken cancellationToken = default);
+    /// <summary>
+    /// Voids a number that was never used for a document. It is not issued again, even for its idempotency key.
+    /// </summary>
+    /// <remarks>
+    /// Do not void the number of an issued document. Reverse it with another document that has its own number.
+    /// </remarks>
+    /// <param name="number">The formatted number.</param>
+    /// <param name="reason">The reason for the audit trail: 1 to 500 characters on one line.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The number that was voided.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The number is already void, is archived, or was never issued.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
+    Task<VoidedNumberInfo> VoidNumberAsync(string number, string reason, CancellationToken cancellationToken = default);
 
-    /// <summary>Creates the sequence with a format; that it is there already, just as asked for, is no error.</summary>
-    /// <exception cref="ArgumentException">The retention of keys is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">The format will not do, the sequence exists and differs, or there is no
-    /// room for it.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not created.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been created; asking again is safe.</exception>
+    /// <summary>
+    /// Creates the sequence as a register. It succeeds if the register exists with the same settings.
+    /// </summary>
+    /// <param name="format">The format and the other settings of the register.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The register.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The format is invalid, the sequence exists with other settings, or a quota is exhausted.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<SequenceInfo> CreateAsync(NumberFormat format, CancellationToken cancellationToken = default);
 
-    /// <summary>Creates the sequence; that it is there already, just as asked for, is no error.</summary>
-    /// <param name="start">The first id, at least 0.</param>
-    /// <param name="step">The distance from one id to the next: 1 to 1 000 000 000.</param>
+    /// <summary>Creates the sequence. It succeeds if the sequence exists with the same settings.</summary>
+    /// <param name="start">The first ID, at least 0.</param>
+    /// <param name="step">The difference between consecutive IDs, from 1 to 1,000,000,000.</param>
     /// <param name="keyRetention">
-    /// How long keys are kept: 1 s to 30 days; null is 7 days, or what it is when the sequence is there.
+    /// How long idempotency keys are kept, from 1 second to 30 days. Null means 7 days for a new sequence, and accepts
+    /// any value for an existing one.
     /// </param>
-    /// <exception cref="ArgumentException">A number is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">It exists and differs, or there is no room for it.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not created.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been created; asking again is safe.</exception>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The sequence.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The sequence exists with other settings, or a quota is exhausted.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<SequenceInfo> CreateAsync(
         long start = 1,
         long step = 1,
@@ -94,60 +124,87 @@ public interface ISequence
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>
-    /// Changes how long the sequence keeps the keys that come from now on; none expires before one that came earlier.
-    /// </summary>
-    /// <param name="keyRetention">1 s to 30 days.</param>
-    /// <exception cref="ArgumentException">The time is outside its limits.</exception>
-    /// <exception cref="OrdoRejectedException">There is no such sequence.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not changed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been changed; asking again is safe.</exception>
+    /// <summary>Changes how long new idempotency keys are kept. A key never expires before an older one.</summary>
+    /// <param name="keyRetention">The retention, from 1 second to 30 days.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The changed sequence.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">The sequence does not exist.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<SequenceInfo> SetKeyRetentionAsync(TimeSpan keyRetention, CancellationToken cancellationToken = default);
 
-    /// <summary>Its settings and the id given last; null when there is no such sequence.</summary>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <summary>Reads the settings and the last issued ID.</summary>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The sequence, or null if it does not exist.</returns>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<SequenceInfo?> GetAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>The ids that a key got; null when the sequence holds no such key, or no longer.</summary>
+    /// <summary>Looks up the IDs that were issued for an idempotency key.</summary>
     /// <param name="idempotencyKey">1 to 200 visible ASCII characters.</param>
-    /// <exception cref="ArgumentException">That is no key.</exception>
-    /// <exception cref="OrdoRejectedException">A number that the key got is void by now: nobody may use it.</exception>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The IDs, or null if the key was never used or has expired.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">A number of this key has been voided and must not be used.</exception>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<IdRange?> GetByIdempotencyKeyAsync(
         string idempotencyKey,
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Removes the sequence and its keys.</summary>
-    /// <remarks>Until <see cref="CreateAsync(long, long, TimeSpan?, CancellationToken)"/> starts it anew, asking for
-    /// ids is refused: <see cref="OrdoErrorCode.SequenceRemoved"/>.</remarks>
-    /// <returns>False when there was none.</returns>
-    /// <exception cref="OrdoUnavailableException">It was not removed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been removed.</exception>
+    /// <summary>Removes the sequence and its idempotency keys.</summary>
+    /// <remarks>
+    /// Requests for IDs are rejected with <see cref="OrdoErrorCode.SequenceRemoved"/> until
+    /// <see cref="CreateAsync(long, long, TimeSpan?, CancellationToken)"/> creates the sequence again.
+    /// </remarks>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>False if the sequence did not exist.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The sequence is a register with numbers that are not archived.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
     Task<bool> RemoveAsync(CancellationToken cancellationToken = default);
 }
 
-/// <summary>A sequence as it stood when it was read.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Start">Its first id.</param>
-/// <param name="Step">The distance from one id to the next.</param>
+/// <summary>A sequence at the time it was read.</summary>
+/// <param name="Name">The name of the sequence.</param>
+/// <param name="Start">The first ID.</param>
+/// <param name="Step">The difference between consecutive IDs.</param>
 /// <param name="LastId">
-/// The id given last; <c>Start - Step</c> when none was. Of a sequence with a format, that of its newest period.
+/// The last issued ID, or <c>Start - Step</c> if there is none. For a register, it belongs to the newest period.
 /// </param>
-/// <param name="KeyRetention">How long its keys are kept.</param>
-public sealed record SequenceInfo(string Name, long Start, long Step, long LastId, TimeSpan KeyRetention);
+/// <param name="KeyRetention">How long idempotency keys are kept.</param>
+public sealed record SequenceInfo(string Name, long Start, long Step, long LastId, TimeSpan KeyRetention)
+{
+    /// <summary>The formats and periods of a sequence that has a format. It is null otherwise, and in lists.</summary>
+    public RegisterInfo? Register { get; init; }
 
-/// <summary>How far a read looks.</summary>
+    /// <summary>In the result of <c>CreateAsync</c>: whether the sequence existed before the call.</summary>
+    public bool AlreadyExisted { get; init; }
+
+    /// <summary>
+    /// In the result of <c>CreateAsync</c>: the ID that a removed sequence with this name would have issued next, or
+    /// null. The new sequence repeats IDs if it starts below that.
+    /// </summary>
+    public long? RemovedSequenceNextId { get; init; }
+}
+
+/// <summary>The consistency of a read.</summary>
 public enum ReadLevel
 {
-    /// <summary>It covers everything acknowledged anywhere before the call; it needs a majority.</summary>
+    /// <summary>The read reflects every write that was acknowledged before it began. It requires a quorum.</summary>
     Linearizable = 0,
 
-    /// <summary>What the asked member has: at once, also without a leader.</summary>
-    /// <remarks>It may lag behind, but never behind what this client got from the same member.</remarks>
+    /// <summary>The read returns the state of one member immediately, even without a leader.</summary>
+    /// <remarks>
+    /// The state can be stale, but it is never older than what this client has received from the same member.
+    /// </remarks>
     Local = 1,
 }

@@ -8,10 +8,11 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>The client of a cluster over gRPC.</summary>
+/// <summary>The client of an Ordo cluster.</summary>
 /// <remarks>
-/// It connects with the first call, to one member, finds the others by itself, and goes on with another one when that
-/// fails; what was under way then is asked again within its session, so that it is done once.
+/// The client connects to one member with its first call, discovers the other members, and fails over when its member
+/// fails. It then repeats the pending requests in its client session, so each takes effect at most once. An embedded
+/// member and <c>Ordo.Testing</c> provide this same client, connected to the member in the process.
 /// </remarks>
 public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDisposable
 {
@@ -20,11 +21,11 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     private readonly CancellationTokenSource _closingTokenSource = new();
     private int _disposedFlag;
 
-    /// <summary>Makes a client; nothing is sent before its first call.</summary>
+    /// <summary>Creates a client that connects over the network. It sends nothing before its first call.</summary>
     /// <param name="options">
-    /// Where the cluster is, and how long to try; null for what <c>ordo up</c> starts on this machine.
+    /// The endpoints and timeouts, or null for the cluster that <c>ordo up</c> starts on this machine.
     /// </param>
-    /// <param name="loggerFactory">Where it tells of connections made and lost; null for nowhere.</param>
+    /// <param name="loggerFactory">Receives log entries about connections, or null for no logging.</param>
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public OrdoClient(OrdoClientOptions? options = null, ILoggerFactory? loggerFactory = null)
         : this(
@@ -33,17 +34,33 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         ) { }
 
     internal OrdoClient(ClientSettings settings, ILoggerFactory? loggerFactory = null)
+        : this(settings, new NetworkTransport(settings), loggerFactory) { }
+
+    internal OrdoClient(ClientSettings settings, IClientTransport transport, ILoggerFactory? loggerFactory = null)
     {
         _settings = settings;
         ConnectionManager = new MemberConnectionManager(
             settings,
+            transport,
             (ILogger?)loggerFactory?.CreateLogger<OrdoClient>() ?? NullLogger.Instance,
             _closingTokenSource.Token
         );
         StreamPool = new SessionStreamPool(ConnectionManager, settings, _closingTokenSource.Token);
         UnaryInvoker = new UnaryCallInvoker(ConnectionManager, settings, _closingTokenSource.Token);
-        WriteInvoker = new SessionWriteInvoker(UnaryInvoker);
+        SessionlessInvoker = new SessionlessWriteInvoker(UnaryInvoker, ConnectionManager, settings);
+        WriteInvoker = new SessionWriteInvoker(UnaryInvoker, settings.UseSessions ? null : SessionlessInvoker);
+        StreamInvoker = new ServerStreamInvoker(UnaryInvoker, ConnectionManager, settings);
+        Admin = new OrdoAdmin(this);
     }
+
+    /// <inheritdoc/>
+    public OrdoAdmin Admin { get; }
+
+    internal ClientSettings Settings => _settings;
+
+    internal SessionlessWriteInvoker SessionlessInvoker { get; }
+
+    internal ServerStreamInvoker StreamInvoker { get; }
 
     internal MemberConnectionManager ConnectionManager { get; }
     internal SessionStreamPool StreamPool { get; }
@@ -53,11 +70,29 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
 
     ReplicaHealthTracker IReplicaHealthTrackerProvider.ReplicaHealth => Replicas;
 
+    /// <summary>Connects to a member now, and fails early if none is reachable.</summary>
+    /// <remarks>
+    /// This is optional, because every call connects by itself. But other calls wait for the whole timeout in case the
+    /// cluster comes back, which is too long for an interactive tool.
+    /// </remarks>
+    /// <param name="retryFor">
+    /// How long to keep trying after the first failure, while no endpoint accepts a connection. Each endpoint is tried
+    /// at least once.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>A task that completes when a member has answered. The cluster may still lack a quorum.</returns>
+    /// <exception cref="OrdoUnavailableException">No member is reachable.</exception>
+    /// <exception cref="OrdoRejectedException">
+    /// The credentials are invalid, or the members belong to another cluster.
+    /// </exception>
+    public Task ConnectAsync(TimeSpan retryFor, CancellationToken cancellationToken = default) =>
+        InitialConnection.ConnectAsync(UnaryInvoker, ConnectionManager, _settings, retryFor, cancellationToken);
+
     /// <inheritdoc/>
     public ISequence GetSequence(string name, bool mustExist = false)
     {
         ClientLimits.CheckName(name);
-        return new RemoteSequence(this, name, mustExist);
+        return new SequenceHandle(this, name, mustExist);
     }
 
     /// <inheritdoc/>
@@ -66,7 +101,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var request = new ListRequest { Level = (Protocol.V1.ReadLevel)readLevel };
+        var request = new ListRequest { Level = ProtocolMapper.ToProtoLevel(readLevel) };
         ListReply page;
         do
         {
@@ -90,7 +125,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
     public ITopic GetTopic(string name, bool mustExist = false)
     {
         ClientLimits.CheckName(name, "topic");
-        return new RemoteTopic(this, name, mustExist);
+        return new TopicHandle(this, name, mustExist);
     }
 
     /// <inheritdoc/>
@@ -99,7 +134,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        var request = new ListRequest { Level = (Protocol.V1.ReadLevel)readLevel };
+        var request = new ListRequest { Level = ProtocolMapper.ToProtoLevel(readLevel) };
         ListTopicsReply page;
         do
         {
@@ -127,10 +162,14 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
                 .ConfigureAwait(false)
         );
 
-    /// <summary>Closes the connection and ends the client's sessions.</summary>
+    /// <summary>Closes the client's sessions and its connection.</summary>
     /// <remarks>
-    /// Calls under way end as not done or unknown, later ones with an <see cref="ObjectDisposedException"/>.
+    /// Pending calls end with <see cref="OrdoUnavailableException"/> or <see cref="OrdoOutcomeUnknownException"/>.
+    /// Later calls throw <see cref="ObjectDisposedException"/>.
     /// </remarks>
+    /// <returns>
+    /// A task that completes when the client is closed. It waits at most half a second for the cluster.
+    /// </returns>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposedFlag, 1) != 0)
@@ -139,17 +178,19 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         }
 
         await _closingTokenSource.CancelAsync().ConfigureAwait(false);
-        var sessions = await StreamPool.CloseAndGetSessionIdsAsync().ConfigureAwait(false);
-        await UnaryInvoker.CloseSessionsAsync([.. sessions, WriteInvoker.SessionId]).ConfigureAwait(false);
+        await StreamPool.CloseAsync().ConfigureAwait(false);
+        await CloseSessionsAsync().ConfigureAwait(false);
         await ConnectionManager.DisposeAsync().ConfigureAwait(false);
         _settings.ClientCertificate?.Dispose();
         _closingTokenSource.Dispose();
     }
 
     /// <summary>
-    /// Closes the connection at once; calls end as in <see cref="DisposeAsync"/>, which is better where it is possible.
+    /// Closes the connection immediately. Prefer <see cref="DisposeAsync"/>, which also closes the sessions.
     /// </summary>
-    /// <remarks>The client's sessions are left to end by themselves after a day.</remarks>
+    /// <remarks>
+    /// Calls end as they do in <see cref="DisposeAsync"/>. The cluster expires the sessions after a day.
+    /// </remarks>
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _disposedFlag, 1) != 0)
@@ -164,30 +205,43 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         _closingTokenSource.Dispose();
     }
 
-    /// <summary>Puts a request on its way. Whatever is wrong is told by the request's task.</summary>
+    /// <summary>Makes one brief attempt to close the client's sessions, without disposing of the client.</summary>
+    internal Task CloseSessionsAsync() =>
+        UnaryInvoker.CloseSessionsAsync([.. StreamPool.SessionIds, WriteInvoker.SessionId]);
+
+    /// <summary>Queues a request for IDs. Any failure is reported through the request's task.</summary>
     internal PendingRequest EnqueueNextIdRequest(
-        RemoteSequence sequence,
+        SequenceHandle sequence,
         int count,
         string? idempotencyKey,
         CancellationToken cancellationToken
-    ) => EnqueueRequest(sequence.Name, sequence.MustExist, count, payload: null, idempotencyKey, cancellationToken);
+    ) =>
+        EnqueueRequest(
+            sequence.Name,
+            sequence.MustExist,
+            count,
+            payload: null,
+            expectedOffset: null,
+            idempotencyKey,
+            cancellationToken
+        );
 
-    /// <summary>
-    /// Puts messages on their way, or documents that want numbers, in the place of a request for ids.
-    /// </summary>
+    /// <summary>Queues a request that publishes messages or issues formatted numbers.</summary>
     internal PendingRequest EnqueuePayloadRequest(
         string topic,
         bool mustExist,
         IMessage payload,
+        long? expectedOffset,
         string? idempotencyKey,
         CancellationToken cancellationToken
-    ) => EnqueueRequest(topic, mustExist, count: 1, payload, idempotencyKey, cancellationToken);
+    ) => EnqueueRequest(topic, mustExist, count: 1, payload, expectedOffset, idempotencyKey, cancellationToken);
 
     private PendingRequest EnqueueRequest(
         string name,
         bool mustExist,
         int count,
         IMessage? payload,
+        long? expectedOffset,
         string? idempotencyKey,
         CancellationToken cancellationToken
     )
@@ -198,6 +252,7 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
             name,
             count,
             payload,
+            expectedOffset,
             idempotencyKey,
             mustExist,
             now,
@@ -212,14 +267,18 @@ public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDi
         {
             request.SetException(
                 new OperationCanceledException(
-                    "The token was cancelled before the request had left: nothing was done.",
+                    "The call was canceled before its request was sent. Nothing happened.",
                     cancellationToken
                 )
             );
         }
-        else
+        else if (_settings.UseSessions)
         {
             StreamPool.SubmitRequest(request);
+        }
+        else
+        {
+            _ = SessionlessInvoker.CompleteAsync(request);
         }
 
         return request;

@@ -55,4 +55,13 @@ public sealed class OrdoClientOptions
     /// before it goes to another one.
     /// </remarks>
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromSeconds(2);
+
+    /// <summary>Whether writes use a client session, which makes every retry safe. The default is true.</summary>
+    /// <remarks>
+    /// Turn it off in a short-lived tool. The client then leaves nothing behind in the cluster, and it works even if
+    /// the session quota is exhausted. In exchange, each request is a call of its own, and a write whose response is
+    /// lost fails with <see cref="OrdoOutcomeUnknownException"/>, unless it has an idempotency key or only creates or
+    /// configures something.
+    /// </remarks>
+    public bool UseSessions { get; set; } = true;
 }

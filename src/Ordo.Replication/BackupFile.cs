@@ -13,7 +13,8 @@ public static class BackupFile
     private const int ChecksumBytes = sizeof(uint);
     private const int ReadBufferBytes = 1024 * 1024;
 
-    private static ReadOnlySpan<byte> Magic => "ORDOBAK1"u8;
+    /// <summary>The first bytes of a backup. The last one is the format version, as a digit.</summary>
+    private static ReadOnlySpan<byte> Magic => "ORDOBAK2"u8;
 
     /// <summary>Hands a backup out in pieces, which are valid only during the call.</summary>
     public static void Write(Guid clusterId, StateSnapshot snapshot, Action<ReadOnlySpan<byte>> sink)
@@ -37,10 +38,10 @@ public static class BackupFile
 
     /// <summary>Reads a backup from the beginning to its end.</summary>
     /// <exception cref="InvalidDataException">It is none, or not whole.</exception>
-    public static (Guid ClusterId, OrdoState State) Read(Stream file)
+    public static (Guid ClusterId, OrdoState State) Read(Stream file, ModuleSet? modules = null)
     {
         var clusterId = VerifyAndReadClusterId(file);
-        var loader = new StateSnapshotLoader();
+        var loader = new StateSnapshotLoader(modules);
         file.Position = HeaderBytes;
         foreach (var chunk in ReadChunks(file, file.Length - HeaderBytes - ChecksumBytes))
         {
@@ -56,9 +57,20 @@ public static class BackupFile
     {
         Span<byte> header = stackalloc byte[HeaderBytes];
         file.Position = 0;
-        if (file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) < HeaderBytes || !header.StartsWith(Magic))
+        if (
+            file.ReadAtLeast(header, HeaderBytes, throwOnEndOfStream: false) < HeaderBytes
+            || !header.StartsWith(Magic[..^1])
+        )
         {
             throw new InvalidDataException("This is no backup of an Ordo cluster.");
+        }
+
+        if (!header.StartsWith(Magic))
+        {
+            throw new InvalidDataException(
+                $"The backup has format version {(char)header[Magic.Length - 1]}, but this version of Ordo reads only "
+                    + $"format version {(char)Magic[^1]}. Restore it with the version of Ordo that wrote it."
+            );
         }
 
         var checksum = Crc32C.Compute(header);

@@ -47,7 +47,7 @@ public sealed record Handshake(
     ClusterConfiguration? SenderConfiguration,
     IncarnationRecord? LastSeenReceiverIncarnation = null,
     bool IsSenderRolledBack = false,
-    int MaxFeatureLevel = FeatureLevel.MaxSupported,
+    int MaxFeatureLevel = OrdoModules.MaxFeatureLevel,
     string PeerAddress = "",
     string ApiAddress = "",
     bool SenderSupportsTls = false,
@@ -282,7 +282,7 @@ public sealed class BootstrapMachine
     /// </summary>
     public bool TryMarkCorruptForReplacement()
     {
-        var voters = Identity.Configuration!.Membership.Voters;
+        var voters = Identity.Configuration!.Voters;
         if (2 * voters.Count(voter => voter != Identity.MemberIdWithGeneration) <= voters.Count)
         {
             return false;
@@ -345,35 +345,6 @@ public sealed class BootstrapMachine
             ClusterOrigin = ClusterOrigin.NewlyBootstrapped,
         };
     }
-
-    /// <summary>
-    /// Whom members take for their leader where something else orders for them: no member may have this number.
-    /// </summary>
-    public static MemberId ExternalBackendMemberId { get; } = new(MemberId.MaxValue);
-
-    /// <summary>A new directory under that leader, from which all members learn.</summary>
-    /// <param name="members">All of them, and the leader.</param>
-    public static DirectoryIdentity CreateExternalBackendDirectoryIdentity(
-        string name,
-        IReadOnlyList<MemberId> members,
-        DirectoryIdentity identity
-    ) =>
-        identity with
-        {
-            Configuration = new ClusterConfiguration(
-                CreateNameBasedId(name),
-                [
-                    .. members
-                        .Select(member => new MemberEntry(
-                            member,
-                            member == identity.Member ? identity.DirectoryId : CreateNameBasedId($"{name}/{member}"),
-                            IsVoter: member == ExternalBackendMemberId,
-                            ShouldBeVoter: member == ExternalBackendMemberId
-                        ))
-                        .OrderBy(entry => entry.Id.Value),
-                ]
-            ),
-        };
 
     /// <summary>
     /// Takes a peer's hello. Gives why the connection is of no use, or null when messages may flow on it.
@@ -542,7 +513,7 @@ public sealed class BootstrapMachine
     private static string FormatMemberIds(IEnumerable<MemberId> members) =>
         string.Join(", ", members.Select(member => member.Value).Order());
 
-    private static Guid CreateNameBasedId(string name)
+    internal static Guid CreateNameBasedId(string name)
     {
         var id = SHA256.HashData(Encoding.UTF8.GetBytes(name)).AsSpan(0, 16);
         id[6] = (byte)((id[6] & 0x0F) | (ClusterConfiguration.NameBasedUuidVersion << 4));

@@ -19,22 +19,40 @@ public enum FailureKind
 
 public readonly record struct Failure(FailureKind Kind, string Reason);
 
-/// <summary>
-/// Who waits for the result of a command. Called exactly once, from the member's loop: it hands over and returns.
-/// </summary>
+/// <summary>Receives the outcome of a command.</summary>
+/// <remarks>Exactly one method is called, once, on the member's event loop. It must not block.</remarks>
 public interface ICommandCallback
 {
-    /// <summary>The command was ordered, and this member's state has applied it.</summary>
-    void OnCompleted(in CommandResult result);
+    /// <summary>The command has a result. This member's state already includes its effect.</summary>
+    /// <param name="result">The result, which may be a rejection.</param>
+    /// <param name="position">
+    /// The position of the command. If the member did not apply the command itself, this is the position of the state
+    /// in which it found the result. All events up to this position have been delivered.
+    /// </param>
+    void OnCompleted(in CommandResult result, ulong position);
 
     void OnFailed(in Failure failure);
 }
 
-/// <summary>Who waits for a read. Exactly one of the two is called, from the member's loop.</summary>
+/// <summary>Performs a read.</summary>
+/// <remarks>Exactly one method is called, once, on the member's event loop. It must not block.</remarks>
 public interface IStateReadCallback
 {
-    /// <summary>Reads the state. It must be quick, change nothing and keep no reference to the state.</summary>
-    void OnReadReady(OrdoState state);
+    /// <summary>Reads the state. All events up to <see cref="IStateView.Position"/> have been delivered.</summary>
+    /// <param name="state">The view, which must not be kept.</param>
+    void OnReadReady(IStateView state);
 
     void OnFailed(in Failure failure);
+}
+
+/// <summary>Receives the events of a member's state, on the member's event loop. It must not block.</summary>
+public interface IStateListener
+{
+    /// <summary>
+    /// Receives the events of one step in log order, before any reply or read of that step. A step without events does
+    /// not call it.
+    /// </summary>
+    /// <param name="events">The events. The list is valid only during the call.</param>
+    /// <param name="state">The state after all of these events. It must not be kept.</param>
+    void OnEvents(IReadOnlyList<StateEvent> events, IStateView state);
 }

@@ -35,6 +35,8 @@ public sealed record ClusterConfiguration(
     bool RequiresPeerTls = false
 )
 {
+    public const string DefaultLogBackendName = "raft";
+
     internal const int NameBasedUuidVersion = 8; // The version of such an id (RFC 9562, §5.8).
 
     /// <summary>Whether a name stands for the cluster, so that members may come which nobody has seen before.</summary>
@@ -47,9 +49,39 @@ public sealed record ClusterConfiguration(
             Members.Where(entry => !entry.IsVoter && !entry.IsWaitingToJoin).Select(entry => entry.Id)
         );
 
-    /// <summary>Whether something else orders than the members.</summary>
-    public bool HasExternalBackend =>
-        Membership.Voters is [var only] && only == BootstrapMachine.ExternalBackendMemberId;
+    /// <summary>The <see cref="ILogBackendFactory.Name"/> of the backend that the cluster was created with.</summary>
+    public string LogBackendName { get; init; } = DefaultLogBackendName;
+
+    /// <summary>The members that vote. There are none if the members do not replicate the log themselves.</summary>
+    public IReadOnlyList<MemberId> Voters => [.. Members.Where(entry => entry.IsVoter).Select(entry => entry.Id)];
+
+    /// <summary>The members to which a member connects. Learners do not connect to each other.</summary>
+    public IEnumerable<MemberEntry> GetPeersOf(MemberId member)
+    {
+        var isLearner = this[member.Value] is { ShouldBeVoter: false };
+        return Members.Where(entry => entry.Id.Value != member.Value && (!isLearner || entry.ShouldBeVoter));
+    }
+
+    /// <summary>
+    /// Fills in missing addresses from the settings. A configuration has no addresses until its first change, and that
+    /// change copies the entries of the unchanged members from this result.
+    /// </summary>
+    public ClusterConfiguration WithDefaultAddresses(IReadOnlyList<MemberEntry> configuredMembers)
+    {
+        return this with { Members = [.. Members.Select(AddAddresses)] };
+
+        MemberEntry AddAddresses(MemberEntry entry)
+        {
+            var configured = configuredMembers.FirstOrDefault(member => member.Id.Value == entry.Id.Value);
+            return entry.PeerAddress.Length > 0 || configured is null
+                ? entry
+                : entry with
+                {
+                    PeerAddress = configured.PeerAddress,
+                    ApiAddress = configured.ApiAddress,
+                };
+        }
+    }
 
     /// <summary>The seat with a number; null when there is none.</summary>
     public MemberEntry? this[int number] => Members.FirstOrDefault(entry => entry.Id.Value == number);
@@ -111,6 +143,7 @@ public sealed record ClusterConfiguration(
         other is not null
         && ClusterId == other.ClusterId
         && Version == other.Version
+        && LogBackendName == other.LogBackendName
         && RequiresPeerTls == other.RequiresPeerTls
         && Members.SequenceEqual(other.Members);
 

@@ -5,7 +5,9 @@ namespace Ordo.Replication;
 /// The wall-clock time of the cluster's first start in Unix milliseconds, or 0 before it. A restored cluster continues
 /// an older history, so it has the time of the last command in its backup instead.
 /// </param>
-/// <param name="WasCreatedByBootstrap">True if the cluster started empty, false if it was restored or runs on etcd.</param>
+/// <param name="WasCreatedByBootstrap">
+/// True if the cluster started empty, false if it was restored or has a static configuration.
+/// </param>
 /// <param name="RestoredFromClusterId">The ID of the cluster whose backup was restored, or an empty ID.</param>
 public readonly record struct ClusterOrigin(
     long CreatedAtUnixMs,

@@ -19,6 +19,7 @@ internal sealed class ForwardedCommandDeduplicator
     private readonly (ulong Incarnation, ulong Number)[] _lastAdmittedCommandIdByMember = new (ulong, ulong)[
         MemberId.MaxValue + 1
     ];
+    private ModuleSet _modules = OrdoModules.Default;
     private Term _admittingTerm;
     private long _lastStampedClusterTimeMs;
 
@@ -27,6 +28,7 @@ internal sealed class ForwardedCommandDeduplicator
     public void StartAdmitting(Term term, OrdoState state)
     {
         _admittingTerm = term;
+        _modules = state.Modules;
         _lastStampedClusterTimeMs = state.ClusterTimeMs;
         for (var member = 1; member <= MemberId.MaxValue; member++)
         {
@@ -64,7 +66,8 @@ internal sealed class ForwardedCommandDeduplicator
                 !CommandCodec.IsValidCommandFromOrigin(
                     new Origin(origin.WithoutGeneration, forwarded.Incarnation, forwarded.FirstCommandNumber + offset),
                     command.Span,
-                    out var wakesWaiters
+                    _modules,
+                    out var notifiesAllMembers
                 )
             )
             {
@@ -82,7 +85,7 @@ internal sealed class ForwardedCommandDeduplicator
                 || !raft.TryPropose(
                     origin,
                     hasTimeAdvanced ? CommandCodec.CopyWithClusterTime(command.Span, clusterTimeMs) : command,
-                    wakesWaiters
+                    notifiesAllMembers
                 )
             )
             {

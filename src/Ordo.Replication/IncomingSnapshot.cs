@@ -7,9 +7,9 @@ namespace Ordo.Replication;
 /// <summary>
 /// A snapshot of the leader that is coming in: each part is written, and read into a state, as it comes.
 /// </summary>
-internal sealed class IncomingSnapshot(SnapshotWriter writer) : IDisposable
+internal sealed class IncomingSnapshot(SnapshotWriter writer, ModuleSet modules) : IDisposable
 {
-    private readonly StateSnapshotLoader _loader = new();
+    private readonly StateSnapshotLoader _loader = new(modules);
 
     public ulong LastIncludedIndex => writer.LastIncludedIndex;
 

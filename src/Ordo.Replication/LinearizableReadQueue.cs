@@ -6,7 +6,7 @@ namespace Ordo.Replication;
 /// <summary>
 /// The linearizable reads of this member's clients, run once the state has reached the index that a barrier gave.
 /// </summary>
-internal sealed class LinearizableReadQueue(ulong incarnation, MemberOptions options)
+public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions options)
 {
     private const int MaxInFlightBarriers = 2; // One on its way and one behind it keep the line busy; more would only split the batches.
 
@@ -41,20 +41,16 @@ internal sealed class LinearizableReadQueue(ulong incarnation, MemberOptions opt
         return true;
     }
 
-    public bool CanRequestBarrier(RaftMachine raft) =>
-        _readsAwaitingBarrierRequest.Count > 0 && _inFlightBatches.Count < MaxInFlightBarriers && !raft.Leader.IsNone;
+    /// <summary>Whether reads are waiting for a barrier, and another one may be requested.</summary>
+    public bool CanStartBarrier =>
+        _readsAwaitingBarrierRequest.Count > 0 && _inFlightBatches.Count < MaxInFlightBarriers;
 
-    /// <summary>Asks for a barrier for what gathered, if somebody leads.</summary>
-    public void RequestBarrier(RaftMachine raft, Instant now)
+    /// <summary>Assigns the waiting reads to a new barrier, and returns the ID under which to request it.</summary>
+    public long StartBarrier(Instant now)
     {
-        if (!CanRequestBarrier(raft))
-        {
-            return;
-        }
-
         _inFlightBatches.Add(new ReadBatch(++_lastBarrierId, _readsAwaitingBarrierRequest, now));
         _readsAwaitingBarrierRequest = [];
-        raft.RequestReadBarrier(_lastBarrierId);
+        return _lastBarrierId;
     }
 
     public void OnBarrierConfirmed(long barrierId, LogIndex index)

@@ -20,6 +20,7 @@ public sealed record LocalMemberInfo
     public required Term Term { get; init; }
     public required ConsensusRole Role { get; init; }
     public required MemberId LeaderId { get; init; }
+    public LogBackendHealth BackendHealth { get; init; }
 
     public required LogIndex LastLogIndex { get; init; }
     public required LogIndex FlushedIndex { get; init; }
@@ -30,17 +31,7 @@ public sealed record LocalMemberInfo
     public required StateHash StateHash { get; init; }
 
     public required int PendingCommandCount { get; init; }
-    public required int SequenceCount { get; init; }
-    public required int IdempotencyKeyCount { get; init; }
-    public required int RegisteredNumberCount { get; init; }
-
-    public required int TopicCount { get; init; }
-    public required long TopicBytes { get; init; }
-
     public required bool HasFreeDiskSpace { get; init; }
-
-    /// <summary>How many ids this member's state has given since the member started.</summary>
-    public required long IssuedIdCount { get; init; }
 
     /// <summary>Who belongs to the cluster, as far as applied here.</summary>
     public required ClusterConfiguration Configuration { get; init; }

@@ -37,10 +37,7 @@ public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, Mem
         RaftEntryCodec.Write(writer, PersistBatch.Entries.Span);
         Metadata.Write(writer);
         writer.WriteVarInt64(PersistBatch.CommitIndex.Value);
-        if (PersistBatch.VotedFor.Generation > 0)
-        {
-            writer.WriteVarUInt64((ulong)PersistBatch.VotedFor.Generation);
-        }
+        writer.WriteVarUInt64((ulong)PersistBatch.VotedFor.Generation);
     }
 
     /// <summary>Reads a record; null when it is malformed. Commands are slices of <paramref name="bytes"/>.</summary>
@@ -53,11 +50,9 @@ public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, Mem
         var prevLogIndex = RaftEntryCodec.ReadLogIndex(ref reader);
         var prevLogTerm = RaftEntryCodec.ReadTerm(ref reader);
         var entries = RaftEntryCodec.Read(ref reader, bytes, prevLogIndex);
-        var metadata = reader.IsFullyConsumed ? MemberMetadata.Empty : MemberMetadata.Read(ref reader); // Records of earlier versions end here.
-        var commitIndex = reader.IsFullyConsumed ? default : RaftEntryCodec.ReadLogIndex(ref reader);
-        vote = reader.IsFullyConsumed
-            ? vote
-            : new MemberId(vote.Value, reader.ReadBoundedVarInt32(IncarnationRecord.MaxGeneration));
+        var metadata = MemberMetadata.Read(ref reader);
+        var commitIndex = RaftEntryCodec.ReadLogIndex(ref reader);
+        vote = new MemberId(vote.Value, reader.ReadBoundedVarInt32(IncarnationRecord.MaxGeneration));
         return reader.IsFullyConsumed
             ? new LogRecord(
                 new PersistBatch(PersistId: 0, term, vote, prevLogIndex, prevLogTerm, entries, commitIndex),

@@ -6,30 +6,34 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// One member of a cluster, as a machine: <see cref="Step"/> with <see cref="EndStep"/> is its whole behaviour.
+/// One member of a cluster as a pure state machine, driven by <see cref="Step"/> and <see cref="EndStep"/>.
 /// </summary>
-/// <remarks>The event loop around it (<c>MemberHost</c>, in tests the simulator's world) only moves bytes and time,
-/// and stops the member when one of the two throws. It submits commands to a <see cref="ReplicatedLog"/> and applies to its
-/// state what comes out. INVARIANTS 5, 6 and 13 are kept here.</remarks>
+/// <remarks>
+/// The member passes commands to its <see cref="ILogBackend"/>, applies the committed entries to its state, and answers
+/// callers only from that state. The event loop around it moves bytes and time, and stops the member if a step throws.
+/// </remarks>
 public sealed class Member
 {
     private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
+
+    internal const string DiskFullMessage =
+        "The disk of this member is full. Free space, or send the request to another member.";
 
     private const string AdminPermissionLostMessage =
         "The request no longer has the admin permission. Nothing was changed.";
 
     private readonly MemberOptions _options;
-    private readonly ReplicatedLog _replicatedLog;
+    private readonly ProposalQueue _proposals;
+    private readonly LinearizableReadQueue _reads;
     private readonly StateHashChecker _stateHashChecker;
     private readonly MembershipManager _membershipManager;
     private readonly QuotaProposer _quotaProposer;
-    private readonly bool _hasExternalBackend;
     private readonly MemberEffects _effects = new();
     private readonly SortedDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> _peerStatuses = new(
         Comparer<MemberId>.Create((a, b) => a.Value.CompareTo(b.Value))
     );
 
-    private RaftEffects? _raftEffects;
+    private bool _isInStep;
     private StepTime _stepTime;
     private Term _appliedTerm;
     private long _appliedBytesSinceSnapshot;
@@ -37,11 +41,13 @@ public sealed class Member
     private bool _isSavingSnapshot;
     private LogIndex? _pendingRepairUpToIndex; // What is damaged on the disk holds no entry behind this one.
     private int _snapshotFeatureLevel; // The feature level that the newest snapshot, or the one under way, has.
-    private long _issuedIdCount;
-    private long _publishedMessageCount;
     private long _leaderChangeCount;
     private Instant _nextStatusBroadcastAt;
     private Instant _nextScrubAt;
+    private bool _hasFreeDiskSpace = true;
+    private LogIndex _savedSnapshotIndex;
+    private bool _isDraining;
+    private LogIndex? _finalSnapshotIndex; // What a snapshot must cover before the member stops.
 
     /// <summary>
     /// Starts from what the disk holds. The first turn persists the new boot number before any command can leave.
@@ -57,27 +63,17 @@ public sealed class Member
             options.SupportsPeerTls
         );
         _quotaProposer = new QuotaProposer(options.QuotaCapacity);
-        _hasExternalBackend = Configuration.HasExternalBackend;
         _stateHashChecker = new StateHashChecker { ParticipatingMemberCount = HashCheckMemberCount };
         Incarnation = recovered.IncarnationRecord.Incarnation;
         FlushedRecordNumber = recovered.IncarnationRecord.RecordNumber;
         State = recovered.StateMachineState;
-        _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
-        options = _hasExternalBackend
-            ? options with
-            {
-                RaftOptions = options.RaftOptions with { MaxAppliedEntriesPerStep = int.MaxValue },
-            }
-            : options; // It applies all it accepts.
-        _replicatedLog = new ReplicatedLog(
-            options,
-            recovered with
-            {
-                RaftState = recovered.RaftState with { Membership = Configuration.Membership },
-            },
-            seed,
-            start
+        _snapshotFeatureLevel = State.ClusterFeatureLevel;
+        _proposals = new ProposalQueue(options.RaftOptions.Self.WithoutGeneration, Incarnation, options);
+        _reads = new LinearizableReadQueue(Incarnation, options);
+        LogBackend = options.LogBackend.Create(
+            new LogBackendSetup(options, recovered, Configuration, _proposals, _reads, seed, start)
         );
+        _savedSnapshotIndex = recovered.RaftState.SnapshotIndex;
         AppliedIndex = recovered.RaftState.SnapshotIndex;
         _appliedTerm = recovered.RaftState.SnapshotTerm;
         _nextStatusBroadcastAt = Now;
@@ -101,28 +97,23 @@ public sealed class Member
     /// <summary>What is ordered. Only the thread that calls <see cref="Step"/> may touch it.</summary>
     public OrdoState State { get; private set; }
 
-    /// <summary>For checkers; nobody else drives it.</summary>
-    public RaftMachine Raft => _replicatedLog.Raft;
+    /// <summary>The log backend, for inspection. Only the member may drive it.</summary>
+    public ILogBackend LogBackend { get; }
 
-    public ConsensusRole Role => _replicatedLog.Role;
+    public ConsensusRole Role => LogBackend.Status.Role;
 
     /// <summary>Takes everything that happened since the last turn, and gives what is to be written and sent.</summary>
     public MemberEffects Step(StepTime time, ReadOnlySpan<MemberInput> inputs)
     {
-        if (_raftEffects is not null)
+        if (_isInStep)
         {
-            throw new MemberInvariantException("A turn began before the one before it had ended.");
-        }
-
-        if (_hasExternalBackend)
-        {
-            Raft.CompactLog(AppliedIndex, retainEntries: 0, retainBytes: 0); // It sends entries to nobody, and the collector would carry them along.
+            throw new MemberInvariantException("A step began before the previous one had ended.");
         }
 
         _effects.Clear();
         ProcessedInputCount = 0;
         _stepTime = time;
-        _replicatedLog.BeginStep(time);
+        LogBackend.BeginStep(time);
         ProposeQuotas(); // Before the inputs, so that the quotas already apply to the first client command.
         foreach (var input in inputs)
         {
@@ -130,17 +121,18 @@ public sealed class Member
             ProcessedInputCount++;
         }
 
-        _replicatedLog.DispatchPendingRequests(State, _effects);
-        if (_leaderChangeCount != _replicatedLog.LeaderChangeCount)
+        LogBackend.DispatchRequests(State, _effects);
+        if (_leaderChangeCount != LogBackend.Status.LeaderChangeCount)
         {
-            _leaderChangeCount = _replicatedLog.LeaderChangeCount;
+            _leaderChangeCount = LogBackend.Status.LeaderChangeCount;
             _membershipManager.OnLeaderChanged(_effects);
         }
 
         BroadcastStatusAndRunPeriodicTasks();
         var metadata = Metadata;
-        _raftEffects = _replicatedLog.CollectEffects(_effects, ref metadata);
+        LogBackend.CollectEffects(_effects, ref metadata);
         Metadata = metadata;
+        _isInStep = true;
         return _effects;
     }
 
@@ -149,19 +141,57 @@ public sealed class Member
     /// </summary>
     public void EndStep()
     {
-        ProcessRaftEffects(_raftEffects ?? throw new MemberInvariantException("A turn ended that had not begun."));
-        _raftEffects = null;
-        _proposedFeatureLevel = _replicatedLog.IsDiskStalled ? 0 : _proposedFeatureLevel; // It is given up with all other commands.
-        var next = _replicatedLog.EndStep(_effects);
-        _nextStatusBroadcastAt = _replicatedLog.ShouldSendStatus ? Now : _nextStatusBroadcastAt;
-        _effects.NextStepAt = Instant.Min(next, _nextStatusBroadcastAt);
+        if (!_isInStep)
+        {
+            throw new MemberInvariantException("A step ended that had not begun.");
+        }
+
+        foreach (var entry in LogBackend.CommittedEntries)
+        {
+            ApplyEntry(entry);
+        }
+
+        LogBackend.EndStep(_effects);
+        _isInStep = false;
+        _reads.ReleaseReadsUpToAppliedIndex(AppliedIndex, _effects);
+        SaveSnapshotIfDue();
+        if (LogBackend.Health is { IsStalled: true, CommandRejection: { } reason })
+        {
+            _proposals.FailAll(reason, _effects);
+            _proposedFeatureLevel = 0; // That proposal may have been dropped with the others.
+        }
+
+        _proposals.HandleResendAndDeadlineTimeouts(Now, _effects);
+        _reads.HandleBarrierAndDeadlineTimeouts(Now, _effects);
+        if (LogBackend.ShouldPublishStatus)
+        {
+            _nextStatusBroadcastAt = Now;
+        }
+
+        var nextTimeoutAt = Instant.Min(_proposals.NextTimeoutAt, _reads.NextTimeoutAt);
+        _effects.NextStepAt = Instant.Min(LogBackend.NextStepAt, Instant.Min(nextTimeoutAt, _nextStatusBroadcastAt));
     }
 
-    /// <inheritdoc cref="ReplicatedLog.IsIdle"/>
-    public bool IsIdle => _replicatedLog.IsIdle;
+    /// <summary>
+    /// How far the member has come with <see cref="DrainInput"/> and <see cref="SaveFinalSnapshotInput"/>.
+    /// </summary>
+    public ShutdownProgress ShutdownProgress
+    {
+        get
+        {
+            if (_savedSnapshotIndex >= _finalSnapshotIndex)
+            {
+                return ShutdownProgress.FinalSnapshotSaved;
+            }
 
-    /// <inheritdoc cref="ReplicatedLog.IsCutOffFromUpdates"/>
-    public bool IsCutOffFromUpdates => _replicatedLog.IsCutOffFromUpdates;
+            var isDrained = _isDraining && _proposals.Count == 0 && _reads.Count == 0 && !LogBackend.IsNeededByPeers;
+            return isDrained ? ShutdownProgress.Drained : ShutdownProgress.None;
+        }
+    }
+
+    /// <summary>Whether this member cannot follow the log at the moment, although other members may.</summary>
+    public bool IsCutOffFromUpdates =>
+        !_hasFreeDiskSpace || LogBackend.Health is { IsAvailable: false } or { IsStalled: true };
 
     /// <summary>The member stops for good: everybody who still waits gets a failure.</summary>
     /// <param name="midStep">
@@ -175,7 +205,8 @@ public sealed class Member
         }
 
         _membershipManager.OnLeaderChanged(_effects);
-        _replicatedLog.FailPendingRequests(_effects);
+        _proposals.FailAll(StoppingMessage, _effects);
+        _reads.FailAll(_effects);
         return _effects;
     }
 
@@ -183,58 +214,49 @@ public sealed class Member
         new()
         {
             SelfId = _options.RaftOptions.Self,
-            Term = Raft.Term,
+            Term = LogBackend.Status.Term,
             Role = Role,
-            LeaderId = Raft.Leader,
-            LastLogIndex = Raft.LastIndex,
-            FlushedIndex = Raft.FlushedIndex,
-            CommitIndex = Raft.CommitIndex,
+            LeaderId = LogBackend.Status.Leader,
+            BackendHealth = LogBackend.Health,
+            LastLogIndex = LogBackend.Status.LastIndex,
+            FlushedIndex = LogBackend.Status.FlushedIndex,
+            CommitIndex = LogBackend.Status.CommitIndex,
             AppliedIndex = AppliedIndex,
             StateMachinePosition = State.Position,
             StateHash = State.Hash,
-            PendingCommandCount = _replicatedLog.PendingCommandCount,
-            SequenceCount = State.Sequences.Count,
-            IdempotencyKeyCount = State.IdempotencyKeyCount,
-            RegisteredNumberCount = State.Registers.RetainedNumberCount,
-            IssuedIdCount = _issuedIdCount,
-            TopicCount = State.Topics.Count,
-            TopicBytes = State.Topics.TotalSizeBytes,
-            HasFreeDiskSpace = _replicatedLog.HasFreeSpace,
+            PendingCommandCount = _proposals.Count,
+            HasFreeDiskSpace = _hasFreeDiskSpace,
             Configuration = Configuration,
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
         };
 
     /// <summary>Whether its state has all that it knows to be committed.</summary>
-    public bool IsCaughtUp => !Raft.Leader.IsNone && AppliedIndex >= Raft.CommitIndex;
+    public bool IsCaughtUp => LogBackend.Health.IsAvailable && AppliedIndex >= LogBackend.Status.CommitIndex;
 
     /// <summary>The same without copies: of the others it tells nothing.</summary>
-    public MemberStats Statistics =>
+    public MemberStats Statistics => CreateStatistics(LogBackend.Status);
+
+    private MemberStats CreateStatistics(LogStatus log) =>
         new(
-            Role,
-            Raft.Leader.Value,
-            _leaderChangeCount,
-            Raft.Term.Value,
-            Raft.LastIndex.Value,
-            Raft.FlushedIndex.Value,
-            Raft.CommitIndex.Value,
+            log.Role,
+            log.Leader.Value,
+            log.LeaderChangeCount,
+            log.Term.Value,
+            log.LastIndex.Value,
+            log.FlushedIndex.Value,
+            log.CommitIndex.Value,
             AppliedIndex.Value,
             (long)State.Position,
-            _replicatedLog.PendingCommandCount,
-            State.Sequences.Count,
-            State.IdempotencyKeyCount,
-            State.Registers.RetainedNumberCount,
-            State.Topics.Count,
-            State.Topics.TotalSizeBytes,
-            _issuedIdCount,
-            _publishedMessageCount,
-            _replicatedLog.HasFreeSpace,
-            State.Quotas.MaxFractionUsed
+            _proposals.Count,
+            _hasFreeDiskSpace,
+            IsBackendHealthy: LogBackend.Health.Problem is null
         );
 
     private Instant Now => _stepTime.Now;
 
+    /// <summary>The voters compare their state hashes. In a cluster without voters, all members do.</summary>
     private int HashCheckMemberCount =>
-        _hasExternalBackend ? Configuration.Members.Count - 1 : Configuration.Membership.Voters.Count;
+        Configuration.Voters.Count is > 0 and var voters ? voters : Configuration.Members.Count;
 
     private void HandleInput(MemberInput input)
     {
@@ -247,30 +269,32 @@ public sealed class Member
                 HandleRead(read);
                 break;
             case PeerMessageInput { Message: MemberStatus status } peer:
+                LogBackend.HandleInput(input);
                 HandlePeerStatus(peer.From, status);
                 break;
-            case PeerMessageInput peer:
-                _replicatedLog.ReceivePeerMessage(peer.From, peer.Message);
+            case PeerMessageInput:
+                LogBackend.HandleInput(input);
                 break;
             case LogRecordPersistedInput persisted:
-                _replicatedLog.OnPersisted(persisted);
+                LogBackend.HandleInput(input);
                 FlushedRecordNumber = persisted.RecordNumber;
+                _hasFreeDiskSpace = persisted.HasFreeSpace;
                 break;
-            case PeerConnectedInput connection:
-                _replicatedLog.OnPeerConnected(connection.Peer);
-                _nextStatusBroadcastAt = Now; // Before anything else it hears who this is.
+            case PeerConnectedInput:
+                LogBackend.HandleInput(input);
+                _nextStatusBroadcastAt = Now; // The peer should get this member's status first.
                 break;
             case PeerDisconnectedInput connection:
-                _replicatedLog.OnPeerDisconnected(connection.Peer);
+                LogBackend.HandleInput(input);
                 _stateHashChecker.RemovePeer(connection.Peer);
                 _membershipManager.OnPeerDisconnected(connection.Peer);
                 break;
             case HandshakeReceivedInput received:
                 _membershipManager.OnHandshake(received.Handshake, Now);
-                _membershipManager.ProposeAutomaticChange(_replicatedLog, State.ClusterFeatureLevel.Current, Now);
+                _membershipManager.ProposeAutomaticChange(LogBackend, State.ClusterFeatureLevel, Now);
                 break;
             case MembershipChangeInput change
-                when _replicatedLog.IsReadyLeader
+                when LogBackend.CheckCanChangeMembership() is null
                     && !State.AccessControl.IsAllowed(change.Principal, Permission.Admin, ""):
                 // Only a leader proposes a change, and its state contains every acknowledged revocation.
                 _effects.CommandFailures.Add(
@@ -278,13 +302,7 @@ public sealed class Member
                 );
                 break;
             case MembershipChangeInput change:
-                _membershipManager.HandleChangeRequest(
-                    change,
-                    _replicatedLog,
-                    State.ClusterFeatureLevel.Current,
-                    Now,
-                    _effects
-                );
+                _membershipManager.HandleChangeRequest(change, LogBackend, State, Now, _effects);
                 break;
             case PeerRolledBackInput rolledBack:
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
@@ -292,40 +310,38 @@ public sealed class Member
                     : Metadata.WithPeerIncarnationUnknown(rolledBack.Peer);
                 break; // An earlier life says nothing of this one.
             case FreeSpaceChangedInput freeSpace:
-                _replicatedLog.OnFreeSpaceChanged(freeSpace.HasFreeSpace);
+                LogBackend.HandleInput(input);
+                _hasFreeDiskSpace = freeSpace.HasFreeSpace;
                 break;
             case SnapshotSavedInput saved:
                 HandleSnapshotSaved(saved);
                 break;
             case DiskCorruptionFoundInput or SnapshotDueInput:
-                _pendingRepairUpToIndex = Raft.LastIndex;
-                break;
-            case SnapshotOpenedInput opened:
-                Raft.OnOutgoingSnapshotOpened(opened.Snapshot);
-                break;
-            case SnapshotPartReadInput read:
-                Raft.OnSnapshotPartRead(read.To, read.Part);
-                break;
-            case SnapshotPartWrittenInput written:
-                Raft.OnSnapshotPartWritten(written.Index, written.EndOffset);
+                _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
                 break;
             case SnapshotInstalledInput installed:
                 HandleSnapshotInstalled(installed);
                 break;
-            case SnapshotInstallFailedInput failed:
-                Raft.OnIncomingSnapshotWriteFailed(failed.Index, Now);
-                break;
             case TransferLeadershipInput transfer:
-                _replicatedLog.TransferLeadership(transfer.To);
+                LogBackend.TransferLeadership(transfer.To);
+                break;
+            case DrainInput:
+                _isDraining = true;
+                LogBackend.TransferLeadership();
+                break;
+            case SaveFinalSnapshotInput:
+                _finalSnapshotIndex = AppliedIndex;
+                _pendingRepairUpToIndex = LogBackend.Status.LastIndex;
                 break;
             default:
-                throw new MemberInvariantException($"No rule for {input.GetType().Name}.");
+                LogBackend.HandleInput(input);
+                break;
         }
     }
 
     private void HandleSubmit(SubmitCommandInput submit)
     {
-        if (_replicatedLog.GetUnavailableReason() is { } reason)
+        if (LogBackend.Health.CommandRejection is { } reason)
         {
             _effects.CommandFailures.Add((submit.Callback, new Failure(FailureKind.Unavailable, reason)));
         }
@@ -335,12 +351,10 @@ public sealed class Member
             && State.Sessions.PrecheckRequest(session) is not CommandStatus.None and var status
         )
         {
-            _effects.CommandResults.Add((submit.Callback, CommandResult.FromStatus(status)));
+            _effects.CommandResults.Add((submit.Callback, CommandResult.FromStatus(status), State.Position));
         }
         else if (
-            (
-                ProposeFeatureLevelIfNeeded(submit.Command.RequiredFeatureLevel) ?? _replicatedLog.SubmitCommand(submit)
-            ) is
+            (ProposeFeatureLevelIfNeeded(submit.Command.RequiredFeatureLevel) ?? _proposals.EnqueueOrReject(submit)) is
             { } failure
         )
         {
@@ -352,7 +366,7 @@ public sealed class Member
     {
         var smallest = Now >= _nextStatusBroadcastAt && IsCaughtUp ? GetSmallestQuotaCapacity() : null;
         if (
-            _replicatedLog.GetUnavailableReason() is not null
+            LogBackend.Health.CommandRejection is not null
             || _quotaProposer.TryStartProposal(State.Quotas.CurrentQuotas, smallest) is not { } command
         )
         {
@@ -360,7 +374,7 @@ public sealed class Member
         }
 
         if (
-            _replicatedLog.SubmitCommand(
+            _proposals.EnqueueOrReject(
                 new SubmitCommandInput(
                     _quotaProposer,
                     command,
@@ -386,7 +400,7 @@ public sealed class Member
             {
                 smallest = Quotas.Min(smallest, peer.Status.QuotaCapacity);
             }
-            else if (entry.Id != _options.RaftOptions.Self && entry.Id != BootstrapMachine.ExternalBackendMemberId)
+            else if (entry.Id != _options.RaftOptions.Self)
             {
                 return null;
             }
@@ -401,15 +415,22 @@ public sealed class Member
         {
             _effects.ReadsToRun.Add(read.Callback);
         }
-        else if (_replicatedLog.EnqueueRead(read) is { } failure)
+        else if (LogBackend.Health.ReadRejection is { } reason)
         {
-            _effects.ReadFailures.Add((read.Callback, failure));
+            _effects.ReadFailures.Add((read.Callback, new Failure(FailureKind.Unavailable, reason)));
+        }
+        else if (!_reads.TryAdd(read))
+        {
+            var busy = new Failure(
+                FailureKind.Unavailable,
+                "Busy: too many reads wait at this member. Retry after a moment."
+            );
+            _effects.ReadFailures.Add((read.Callback, busy));
         }
     }
 
     private void HandlePeerStatus(MemberId from, MemberStatus status)
     {
-        _replicatedLog.HandlePeerClusterTimeReport(from, status);
         Metadata = Metadata.WithPeerIncarnationRecord(from, status.LastFlushedRecord);
         if (Configuration.FindMember(from) is not { } entry)
         {
@@ -418,25 +439,10 @@ public sealed class Member
 
         _peerStatuses[from] = (status, Now);
         _membershipManager.RecordMemberSeen(from, Now);
-        if (entry.IsVoter || _hasExternalBackend)
+        if (entry.IsVoter || Configuration.Voters.Count == 0)
         {
             _stateHashChecker.HandlePeerHash(from, status.AppliedIndex, status.StateHash, AppliedIndex, State);
         }
-    }
-
-    private void ProcessRaftEffects(RaftEffects raftEffects)
-    {
-        foreach (var entry in raftEffects.CommittedEntries)
-        {
-            ApplyEntry(entry);
-        }
-
-        _replicatedLog.CompleteReads(raftEffects, AppliedIndex, _effects);
-        _effects.ShouldOpenSnapshot = raftEffects.ShouldOpenOutgoingSnapshot;
-        _effects.SnapshotPartsToRead.AddRange(raftEffects.SnapshotPartsToRead);
-        _effects.ShouldCloseSnapshot = raftEffects.ShouldCloseOutgoingSnapshot;
-        _effects.SnapshotPartsToWrite.AddRange(raftEffects.ReceivedSnapshotParts);
-        SaveSnapshotIfDue();
     }
 
     private void ApplyEntry(RaftEntry entry)
@@ -447,7 +453,7 @@ public sealed class Member
         if (entry.Kind == EntryKind.NoOp)
         {
             _stateHashChecker.OnApplied(AppliedIndex, State);
-            _replicatedLog.OnNoOpApplied(entry.Term, State);
+            LogBackend.OnNoOpApplied(entry.Term, State);
             return;
         }
 
@@ -460,16 +466,36 @@ public sealed class Member
         }
 
         var users = State.AccessControl.Users;
-        var applied = State.Apply(entry.Command.Span);
-        if (!ReferenceEquals(users, State.AccessControl.Users) && !_hasExternalBackend)
+        var applied = State.Apply(entry.Command.Span, _effects.Events);
+        if (!ReferenceEquals(users, State.AccessControl.Users))
         {
-            Raft.RequestCommitIndexPersist(); // After a restart, the member can then apply this change without a quorum.
+            LogBackend.PersistCommitIndex(); // After a restart, the member can then apply this change without a quorum.
         }
 
-        _issuedIdCount += applied.IssuedIdCount;
-        _publishedMessageCount += applied.PublishedMessageCount;
         _stateHashChecker.OnApplied(AppliedIndex, State);
-        _replicatedLog.OnCommandApplied(applied, _effects);
+        CompleteOwnCommand(applied);
+    }
+
+    /// <summary>
+    /// Answers the caller of an applied command, if it was submitted to this incarnation of this member.
+    /// </summary>
+    private void CompleteOwnCommand(in ApplyResult applied)
+    {
+        var origin = applied.Origin;
+        if (origin.Member != _options.RaftOptions.Self.WithoutGeneration || origin.Incarnation != Incarnation)
+        {
+            return;
+        }
+
+        switch (applied.Outcome)
+        {
+            case ApplyOutcome.Applied:
+                _proposals.CompleteCommand(applied, Now, _effects);
+                break;
+            case ApplyOutcome.OriginOutOfOrder:
+                _proposals.MarkAllForResend();
+                break;
+        }
     }
 
     /// <summary>The state says who belongs to the cluster now.</summary>
@@ -481,7 +507,7 @@ public sealed class Member
             return;
         }
 
-        _membershipManager.OnConfigurationApplied(configuration, _effects);
+        _membershipManager.OnConfigurationApplied(configuration, State.Position, _effects);
         _stateHashChecker.ParticipatingMemberCount = HashCheckMemberCount;
         foreach (
             var removed in _peerStatuses
@@ -511,59 +537,50 @@ public sealed class Member
         var isDue =
             isRepair
             || _appliedBytesSinceSnapshot >= Math.Max(_options.SnapshotIntervalBytes, stateBytes)
-            || State.ClusterFeatureLevel.Current > _snapshotFeatureLevel;
+            || State.ClusterFeatureLevel > _snapshotFeatureLevel;
         if (_isSavingSnapshot || !isDue)
         {
             return;
         }
 
         _isSavingSnapshot = true;
-        _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
+        _snapshotFeatureLevel = State.ClusterFeatureLevel;
         _appliedBytesSinceSnapshot = 0;
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
     /// <summary>Whether a snapshot at an index covers what is damaged, as far as that is still in the log.</summary>
     private bool SnapshotCoversCorruption(LogIndex index) =>
-        _pendingRepairUpToIndex is { } last && index >= LogIndex.Min(last, Raft.LastIndex);
+        _pendingRepairUpToIndex is { } last && index >= LogIndex.Min(last, LogBackend.Status.LastIndex);
 
     private void HandleSnapshotSaved(SnapshotSavedInput saved)
     {
         _isSavingSnapshot = false;
-        if (SnapshotCoversCorruption(saved.Index))
+        var isRepair = SnapshotCoversCorruption(saved.Index);
+        if (isRepair)
         {
-            _pendingRepairUpToIndex = null; // Where there was no room for the snapshot, the damage is found again.
-            if (saved.Succeeded)
-            {
-                Raft.OnOutgoingSnapshotReplaced();
-            }
+            _pendingRepairUpToIndex = null; // If the snapshot failed, the next scrub finds the corruption again.
         }
 
         if (saved.Succeeded)
         {
-            Raft.CompactLog(
-                saved.Index,
-                _options.MaxEntriesRetainedAfterSnapshot,
-                _options.MaxBytesRetainedAfterSnapshot
-            );
+            _savedSnapshotIndex = LogIndex.Max(_savedSnapshotIndex, saved.Index);
+            LogBackend.OnSnapshotSaved(saved.Index, isRepair);
         }
     }
 
     private void HandleSnapshotInstalled(SnapshotInstalledInput installed)
     {
-        if (
-            !_replicatedLog.TryInstallSnapshot(
-                installed,
-                ReadClusterConfiguration(installed.State).Membership,
-                _effects
-            )
-        )
+        if (!LogBackend.TryInstallSnapshot(installed.Index, installed.Term, ReadClusterConfiguration(installed.State)))
         {
             return;
         }
 
+        _proposals.CompleteFromSnapshot(installed.State, _effects);
+        _savedSnapshotIndex = installed.Index;
         State = installed.State;
-        _snapshotFeatureLevel = State.ClusterFeatureLevel.Current;
+        _effects.Events.Add(new SnapshotInstalled(State.Position));
+        _snapshotFeatureLevel = State.ClusterFeatureLevel;
         AppliedIndex = installed.Index;
         _appliedTerm = installed.Term;
         _appliedBytesSinceSnapshot = 0;
@@ -572,12 +589,11 @@ public sealed class Member
 
     private void BroadcastStatusAndRunPeriodicTasks()
     {
-        if (Now < _nextStatusBroadcastAt && !_replicatedLog.ShouldSendStatus)
+        if (Now < _nextStatusBroadcastAt && !LogBackend.ShouldPublishStatus)
         {
             return;
         }
 
-        _replicatedLog.ShouldSendStatus = false;
         _nextStatusBroadcastAt = Now + _options.StatusBroadcastInterval;
         if (_pendingRepairUpToIndex is null && Now >= _nextScrubAt)
         {
@@ -585,72 +601,42 @@ public sealed class Member
             _effects.ShouldScrub = true;
         }
 
-        if (!_replicatedLog.HasFreeSpace)
+        if (!_hasFreeDiskSpace)
         {
-            _replicatedLog.TransferLeadership(); // The one chosen last time may not have taken over.
+            LogBackend.TransferLeadership(); // The one chosen last time may not have taken over.
         }
 
-        _membershipManager.ProposeAutomaticChange(_replicatedLog, State.ClusterFeatureLevel.Current, Now);
+        _membershipManager.ProposeAutomaticChange(LogBackend, State.ClusterFeatureLevel, Now);
         var status = new MemberStatus(
             Role,
             AppliedIndex,
-            _replicatedLog.CreateClusterTimeReport(),
+            ClusterTimeReport: default,
             new IncarnationRecord(Incarnation, FlushedRecordNumber),
             State.Hash,
             _options.QuotaCapacity
         );
-        foreach (var member in Raft.Membership.AllMembers)
-        {
-            if (member != _options.RaftOptions.Self)
-            {
-                _effects.MessagesToSend.Add((member, status));
-            }
-        }
+        LogBackend.PublishStatus(status, _effects);
     }
 
-    /// <summary>
-    /// The feature level of the oldest program that speaks the current peer protocol. A member of a named cluster that
-    /// has not been seen yet supports at least this level.
-    /// </summary>
-    private const int NamedClusterMinFeatureLevel = FeatureLevel.NumberRegisters;
-
-    /// <summary>
-    /// Has the feature level raised before the first command that needs it; gives why that cannot be yet (INVARIANTS
-    /// 22).
-    /// </summary>
+    /// <summary>Proposes to raise the feature level, if a command needs it and all members support the level.</summary>
+    /// <returns>Why the command cannot be proposed yet, or null if it can.</returns>
     private Failure? ProposeFeatureLevelIfNeeded(int level)
     {
-        if (level <= Math.Max(State.ClusterFeatureLevel.Current, _proposedFeatureLevel))
+        if (level <= Math.Max(State.ClusterFeatureLevel, _proposedFeatureLevel))
         {
             return null;
         }
 
-        if (
-            _membershipManager
-                .GetMembersBelowFeatureLevel(
-                    level,
-                    assumedLevel: Configuration.IsNamedCluster ? NamedClusterMinFeatureLevel : 0
-                )
-                .FirstOrDefault() is
-            { Member.IsNone: false } outdated
-        )
+        var (outdated, isSeen) = _membershipManager.GetMembersBelowFeatureLevel(level).FirstOrDefault();
+        if (!outdated.IsNone)
         {
-            var feature = level switch
-            {
-                FeatureLevel.Topics => "topics",
-                FeatureLevel.MembershipChanges => "users",
-                FeatureLevel.BackupRestores => "restored sequences",
-                _ => "numbers with a format",
-            };
-            return new Failure(
-                FailureKind.Unavailable,
-                outdated.IsSeen
-                    ? $"Member {outdated.Member} runs a version that knows no {feature}. Update it, then they can be used."
-                    : $"Member {outdated.Member} was not seen since this one has started. There can be {feature} once all members have shown that they know them."
-            );
+            var cause = isSeen
+                ? $"member {outdated} does not support it. Upgrade member {outdated}."
+                : $"member {outdated} has not connected since this member started. Start member {outdated}.";
+            return new Failure(FailureKind.Unavailable, $"This request requires feature level {level}, but {cause}");
         }
 
-        var failure = _replicatedLog.SubmitCommand(
+        var failure = _proposals.EnqueueOrReject(
             new SubmitCommandInput(
                 NullCallback.Instance,
                 new RaiseFeatureLevelCommand(level),
@@ -663,14 +649,14 @@ public sealed class Member
         return failure;
     }
 
-    internal const string StoppingMessage = "This member is stopping. Send the request to another member.";
+    public const string StoppingMessage = "This member is stopping. Send the request to another member.";
 
     /// <summary>Waits for nothing.</summary>
     private sealed class NullCallback : ICommandCallback
     {
         public static NullCallback Instance { get; } = new();
 
-        public void OnCompleted(in CommandResult result) { }
+        public void OnCompleted(in CommandResult result, ulong position) { }
 
         public void OnFailed(in Failure failure) { }
     }

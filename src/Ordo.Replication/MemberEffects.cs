@@ -11,6 +11,7 @@ namespace Ordo.Replication;
 public sealed class MemberEffects
 {
     private (int CommandResults, int CommandFailures, int ReadsToRun, int ReadFailures) _invokedCallbackCounts;
+    private bool _hasDeliveredEvents;
 
     /// <summary>
     /// One record to write and flush; then comes <see cref="LogRecordPersistedInput"/>. One is under way at a time.
@@ -18,7 +19,14 @@ public sealed class MemberEffects
     public LogRecord? RecordToPersist { get; set; }
 
     public List<(MemberId To, PeerMessage Message)> MessagesToSend { get; } = [];
-    public List<(ICommandCallback Callback, CommandResult Result)> CommandResults { get; } = [];
+
+    /// <summary>I/O for the driver of the log backend, other than log records and peer messages.</summary>
+    public List<LogBackendRequest> BackendRequests { get; } = [];
+
+    /// <summary>The events of the commands that this step has applied, and of installed snapshots, in log order.</summary>
+    public List<StateEvent> Events { get; } = [];
+
+    public List<(ICommandCallback Callback, CommandResult Result, ulong Position)> CommandResults { get; } = [];
     public List<(ICommandCallback Callback, Failure Failure)> CommandFailures { get; } = [];
     public List<(IStateReadCallback Callback, Failure Failure)> ReadFailures { get; } = [];
 
@@ -52,15 +60,23 @@ public sealed class MemberEffects
     /// <summary>When the member wants a turn even if nothing happens.</summary>
     public Instant NextStepAt { get; set; }
 
-    /// <summary>
-    /// Hands results, failures and reads to their callers; called again after one has thrown, it goes on behind it.
-    /// </summary>
-    public void InvokeCallbacks(OrdoState state)
+    /// <summary>Delivers the events to the listener, and then the results, failures and reads to their callbacks.</summary>
+    /// <remarks>
+    /// The events come first, so that no client sees a change in a reply before it has been notified of that change. If a
+    /// callback throws, another call continues with the next callback.
+    /// </remarks>
+    public void InvokeCallbacks(IStateView state, IStateListener listener)
     {
+        if (!_hasDeliveredEvents && Events.Count > 0)
+        {
+            _hasDeliveredEvents = true;
+            listener.OnEvents(Events, state);
+        }
+
         while (_invokedCallbackCounts.CommandResults < CommandResults.Count)
         {
-            var (callback, result) = CommandResults[_invokedCallbackCounts.CommandResults++];
-            callback.OnCompleted(result);
+            var (callback, result, position) = CommandResults[_invokedCallbackCounts.CommandResults++];
+            callback.OnCompleted(result, position);
         }
 
         while (_invokedCallbackCounts.CommandFailures < CommandFailures.Count)
@@ -84,8 +100,11 @@ public sealed class MemberEffects
     internal void Clear()
     {
         _invokedCallbackCounts = default;
+        _hasDeliveredEvents = false;
+        Events.Clear();
         RecordToPersist = null;
         MessagesToSend.Clear();
+        BackendRequests.Clear();
         CommandResults.Clear();
         CommandFailures.Clear();
         ReadsToRun.Clear();

@@ -5,7 +5,11 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>Something that happened to a member since its last turn.</summary>
-public abstract record MemberInput;
+public abstract record MemberInput
+{
+    /// <summary>Answers the caller, if there is one, of an input that the member will never process.</summary>
+    public virtual void Reject(in Failure failure) { }
+}
 
 /// <summary>A client's command; when the deadline passes it fails.</summary>
 public sealed record SubmitCommandInput(
@@ -14,10 +18,16 @@ public sealed record SubmitCommandInput(
     SessionRequestId? SessionRequestId,
     Instant Deadline,
     Principal Principal
-) : MemberInput;
+) : MemberInput
+{
+    public override void Reject(in Failure failure) => Callback.OnFailed(failure);
+}
 
 /// <summary>A client's read: linearizable, or of whatever this member has.</summary>
-public sealed record ReadInput(IStateReadCallback Callback, bool IsLocal, Instant Deadline) : MemberInput;
+public sealed record ReadInput(IStateReadCallback Callback, bool IsLocal, Instant Deadline) : MemberInput
+{
+    public override void Reject(in Failure failure) => Callback.OnFailed(failure);
+}
 
 public sealed record PeerMessageInput(MemberId From, PeerMessage Message) : MemberInput;
 
@@ -32,7 +42,10 @@ public sealed record HandshakeReceivedInput(Handshake Handshake) : MemberInput;
 
 /// <summary>Somebody wants another membership; the leader's caller hears when it is in force.</summary>
 public sealed record MembershipChangeInput(ICommandCallback Callback, MembershipChange Change, Principal Principal)
-    : MemberInput;
+    : MemberInput
+{
+    public override void Reject(in Failure failure) => Callback.OnFailed(failure);
+}
 
 /// <summary>A peer has found that its directory is an older copy.</summary>
 public sealed record PeerRolledBackInput(MemberId Peer) : MemberInput;
@@ -74,3 +87,14 @@ public sealed record SnapshotInstallFailedInput(LogIndex Index) : MemberInput;
 
 /// <summary>Hand leadership to another member, if this one leads; none named: to whoever suits best.</summary>
 public sealed record TransferLeadershipInput(MemberId To = default) : MemberInput;
+
+/// <summary>
+/// The member is about to stop. It hands over leadership, and reports <see cref="ShutdownProgress.Drained"/> once no
+/// request and no peer waits for it.
+/// </summary>
+public sealed record DrainInput : MemberInput;
+
+/// <summary>
+/// The member saves what it has applied, and then reports <see cref="ShutdownProgress.FinalSnapshotSaved"/>.
+/// </summary>
+public sealed record SaveFinalSnapshotInput : MemberInput;

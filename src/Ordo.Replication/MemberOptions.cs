@@ -10,6 +10,8 @@ public sealed record MemberOptions
 
     public required RaftOptions RaftOptions { get; init; }
 
+    public ILogBackendFactory LogBackend { get; init; } = RaftLogBackendFactory.Instance;
+
     /// <summary>Whether it speaks TLS to members that do.</summary>
     public bool SupportsPeerTls { get; init; }
 

@@ -5,10 +5,7 @@ namespace Ordo.Replication;
 /// <summary>Where a member stands after a turn, in plain numbers. A value, so that each turn can leave one.</summary>
 /// <param name="LeaderId">The member that leads; 0 while none is known.</param>
 /// <param name="LeaderChangeCount">How many leaders this member has followed or been.</param>
-/// <param name="IssuedIdCount">
-/// Ids of the whole cluster, as this member has applied them since it started; messages alike.
-/// </param>
-/// <param name="HighestQuotaUsedFraction">The used fraction of the quota that is closest to its limit.</param>
+/// <param name="IsBackendHealthy">Whether the member can have commands committed.</param>
 public readonly record struct MemberStats(
     ConsensusRole Role,
     int LeaderId,
@@ -20,13 +17,6 @@ public readonly record struct MemberStats(
     long AppliedIndex,
     long StateMachinePosition,
     int PendingCommandCount,
-    int SequenceCount,
-    int IdempotencyKeyCount,
-    int RegisteredNumberCount,
-    int TopicCount,
-    long TopicBytes,
-    long IssuedIdCount,
-    long PublishedMessageCount,
     bool HasFreeDiskSpace,
-    double HighestQuotaUsedFraction = 0
+    bool IsBackendHealthy = false
 );

@@ -17,6 +17,7 @@ public sealed class MemberStorage : IDisposable
     private const int ScrubBufferBytes = 64 * 1024; // in pieces behind which no flush waits long.
 
     private readonly IDisk _disk;
+    private readonly ModuleSet _modules;
     private readonly WriteAheadLog _wal;
     private readonly SnapshotStore _snapshotStore;
     private readonly int _maxRecordPayloadBytes;
@@ -31,8 +32,16 @@ public sealed class MemberStorage : IDisposable
     private IEnumerator<int>? _scrubEnumerator;
     private byte[]? _scrubBuffer;
 
-    private MemberStorage(IDisk disk, StorageIdentity identity, WalOptions options, uint random, ulong baseIncarnation)
+    private MemberStorage(
+        IDisk disk,
+        StorageIdentity identity,
+        WalOptions options,
+        uint random,
+        ulong baseIncarnation,
+        ModuleSet modules
+    )
     {
+        _modules = modules;
         _disk = disk;
         _maxRecordPayloadBytes = options.MaxPayloadBytes;
         _snapshotPartBytes = Math.Min(MaxSnapshotPartBytes, options.SegmentBytes);
@@ -72,15 +81,24 @@ public sealed class MemberStorage : IDisposable
     /// Reads what the directory holds, and makes the next boot number durable with <paramref name="random"/> in it.
     /// </summary>
     /// <param name="baseIncarnation">That of the member's life (<see cref="IncarnationRecord.GetBaseIncarnation"/>).</param>
+    /// <param name="modules">The modules of the state, or null for those of the product.</param>
     public static MemberStorage Open(
         IDisk disk,
         StorageIdentity identity,
         WalOptions options,
         uint random,
-        ulong baseIncarnation = 0
+        ulong baseIncarnation = 0,
+        ModuleSet? modules = null
     )
     {
-        var storage = new MemberStorage(disk, identity, options, random, baseIncarnation);
+        var storage = new MemberStorage(
+            disk,
+            identity,
+            options,
+            random,
+            baseIncarnation,
+            modules ?? OrdoModules.Default
+        );
         var raftState = storage.RecoveredState.RaftState;
         var last =
             raftState.Entries.Length > 0
@@ -297,7 +315,8 @@ public sealed class MemberStorage : IDisposable
         try
         {
             _incomingSnapshot ??= new IncomingSnapshot(
-                _snapshotStore.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value)
+                _snapshotStore.CreateWriter((ulong)part.Index.Value, (ulong)part.Term.Value),
+                _modules
             );
             state = _incomingSnapshot.WritePartAndCommitIfLast(part);
             _incomingSnapshot = state is null ? _incomingSnapshot : null;
@@ -339,10 +358,10 @@ public sealed class MemberStorage : IDisposable
         using var reader = _snapshotStore.TryOpenLatest();
         if (reader is null)
         {
-            return new OrdoState();
+            return new OrdoState(_modules);
         }
 
-        var loader = new StateSnapshotLoader();
+        var loader = new StateSnapshotLoader(_modules);
         var bytes = new byte[_snapshotPartBytes];
         for (var offset = 0L; offset < reader.Info.StateSizeBytes; )
         {

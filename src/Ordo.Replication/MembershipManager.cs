@@ -68,53 +68,41 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     public void OnPeerDisconnected(MemberId member) => _lastSeenAtByMember.Remove(member);
 
     /// <summary>The members besides this one that do not know a feature level, or have not been seen.</summary>
-    public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level, int assumedLevel = 0) =>
+    public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
         Configuration
             .Members.Where(entry =>
                 !entry.IsWaitingToJoin
                 && entry.Id != self
-                && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id, assumedLevel) < level
+                && _maxFeatureLevelByMember.GetValueOrDefault(entry.Id) < level
             )
             .Select(entry => (entry.Id, _maxFeatureLevelByMember.ContainsKey(entry.Id)));
 
     /// <summary>Somebody asks for a change, and hears when it is in force, or why it cannot be.</summary>
     public void HandleChangeRequest(
         MembershipChangeInput request,
-        ReplicatedLog log,
-        int level,
+        ILogBackend log,
+        IStateView state,
         Instant now,
         MemberEffects effects
     )
     {
-        if (!log.IsReadyLeader)
+        if (log.CheckCanChangeMembership() is { } failure)
         {
-            effects.CommandFailures.Add(
-                (
-                    request.Callback,
-                    new Failure(
-                        FailureKind.Unavailable,
-                        log.Raft.Leader is { IsNone: false } leader && leader != self
-                            ? leader == BootstrapMachine.ExternalBackendMemberId
-                                ? "Something else orders for this cluster: members come and go by the list in each one's ordo.json."
-                                : $"Member {leader} leads, and this one does not. Send the request there."
-                            : "No leader is ready: a majority of those who vote must run. See 'ordo cluster status'."
-                    )
-                )
-            );
+            effects.CommandFailures.Add((request.Callback, failure));
             return;
         }
 
         var (next, error) = IsChangeInProgress
             ? (null, ChangeInProgressMessage)
-            : PlanChange(request.Change, log, level, now);
-        error ??= next is null ? null : ValidateConfiguration(next, level, now);
+            : PlanChange(request.Change, log, state.ClusterFeatureLevel, now);
+        error ??= next is null ? null : ValidateConfiguration(next, now);
         if (error is not null)
         {
             effects.CommandFailures.Add((request.Callback, new Failure(FailureKind.Rejected, error)));
         }
         else if (next is null)
         {
-            effects.CommandResults.Add((request.Callback, CommandResult.FromStatus(CommandStatus.Ok))); // It is so already.
+            effects.CommandResults.Add((request.Callback, CommandResult.Ok(), state.Position)); // It is so already.
         }
         else if (TryProposeConfiguration(next, log))
         {
@@ -132,22 +120,26 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     }
 
     /// <summary>The leader takes the next step towards what is wanted, if there is one.</summary>
-    public void ProposeAutomaticChange(ReplicatedLog log, int level, Instant now)
+    public void ProposeAutomaticChange(ILogBackend log, int level, Instant now)
     {
-        if (log.IsReadyLeader && !IsChangeInProgress && PlanAutomaticChange(log, level, now) is { } next)
+        if (
+            log.CheckCanChangeMembership() is null
+            && !IsChangeInProgress
+            && PlanAutomaticChange(log, level, now) is { } next
+        )
         {
             TryProposeConfiguration(next, log);
         }
     }
 
     /// <summary>A roster is ordered: it is in force.</summary>
-    public void OnConfigurationApplied(ClusterConfiguration configuration, MemberEffects effects)
+    public void OnConfigurationApplied(ClusterConfiguration configuration, ulong position, MemberEffects effects)
     {
         Configuration = configuration;
         effects.NewConfiguration = configuration;
         if (_pendingChangeCallback is { } callback && !IsChangeInProgress)
         {
-            effects.CommandResults.Add((callback, CommandResult.FromStatus(CommandStatus.Ok)));
+            effects.CommandResults.Add((callback, CommandResult.Ok(), position));
             _pendingChangeCallback = null;
         }
     }
@@ -163,14 +155,14 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         }
     }
 
-    private bool TryProposeConfiguration(ClusterConfiguration next, ReplicatedLog log)
+    private bool TryProposeConfiguration(ClusterConfiguration next, ILogBackend log)
     {
         var isProposed = log.TryProposeConfiguration(next);
         _proposedConfigurationVersion = isProposed ? next.Version : _proposedConfigurationVersion;
         return isProposed;
     }
 
-    private ClusterConfiguration? PlanAutomaticChange(ReplicatedLog log, int level, Instant now)
+    private ClusterConfiguration? PlanAutomaticChange(ILogBackend log, int level, Instant now)
     {
         foreach (var entry in Configuration.Members)
         {
@@ -183,7 +175,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
                 handshake is { IsSenderDirectoryCorrupt: true }
                 && handshake.DirectoryId == entry.DirectoryId
                 && PlanReplaceMember(entry) is var replaced
-                && CanReplaceAutomatically(replaced, log, level, now)
+                && CanReplaceAutomatically(replaced, log, now)
             )
             {
                 return replaced;
@@ -191,7 +183,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
             if (
                 entry.IsWaitingToJoin
-                && handshake is { SenderConfiguration: null, MaxFeatureLevel: >= FeatureLevel.MembershipChanges }
+                && handshake is { SenderConfiguration: null }
                 && handshake.MaxFeatureLevel >= level
             )
             {
@@ -202,7 +194,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
             if (
                 entry is { IsWaitingToJoin: false, IsVoter: false, ShouldBeVoter: true }
-                && log.Raft.IsFollowerCaughtUp(entry.Id)
+                && log.IsMemberCaughtUp(entry.Id)
                 && Configuration.WithMember(entry with { IsVoter = true }) is var next
                 && ValidateQuorumIsReachable(next, now) is null
             )
@@ -237,11 +229,11 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     /// <remarks>
     /// One member after the other, so that what was acknowledged is never on fewer disks than a majority needs.
     /// </remarks>
-    private bool CanReplaceAutomatically(ClusterConfiguration replaced, ReplicatedLog log, int level, Instant now) =>
+    private bool CanReplaceAutomatically(ClusterConfiguration replaced, ILogBackend log, Instant now) =>
         Configuration.Members.All(entry => !entry.IsWaitingToJoin && entry.IsVoter == entry.ShouldBeVoter)
-        && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.Raft.IsFollowerCaughtUp(voter))
+        && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.IsMemberCaughtUp(voter))
             > replaced.Membership.Voters.Count
-        && ValidateConfiguration(replaced, level, now) is null;
+        && ValidateConfiguration(replaced, now) is null;
 
     /// <summary>The roster without the directory of a member, for which another one is awaited.</summary>
     private ClusterConfiguration PlanReplaceMember(MemberEntry entry) =>
@@ -269,7 +261,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     /// </summary>
     private (ClusterConfiguration? NextConfiguration, string? Error) PlanChange(
         MembershipChange change,
-        ReplicatedLog log,
+        ILogBackend log,
         int level,
         Instant now
     )
@@ -291,7 +283,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         return change switch
         {
             MembershipChange.PromoteLearner when entry.ShouldBeVoter => (null, null),
-            MembershipChange.PromoteLearner when !log.Raft.IsFollowerCaughtUp(entry.Id) => (
+            MembershipChange.PromoteLearner when !log.IsMemberCaughtUp(entry.Id) => (
                 null,
                 $"Member {number} lacks the newest entries. Promote it once 'ordo cluster status' shows that it has caught up."
             ),
@@ -352,7 +344,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             );
         }
 
-        return newMember.MaxFeatureLevel < Math.Max(FeatureLevel.MembershipChanges, level)
+        return newMember.MaxFeatureLevel < level
             ? (null, $"Member {number} runs an older version. Update it first.")
             : (
                 Configuration.WithMember(
@@ -369,21 +361,9 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             );
     }
 
-    /// <summary>Whoever stays must know of such changes, and of those who vote then a majority must be there.</summary>
-    private string? ValidateConfiguration(ClusterConfiguration next, int level, Instant now)
+    /// <summary>Returns why a configuration cannot take effect, or null if it can.</summary>
+    private string? ValidateConfiguration(ClusterConfiguration next, Instant now)
     {
-        if (
-            level < FeatureLevel.MembershipChanges
-            && GetMembersBelowFeatureLevel(FeatureLevel.MembershipChanges)
-                .FirstOrDefault(candidate => next.Members.Any(entry => entry.Id == candidate.Member))
-                is { Member.IsNone: false } outdated
-        )
-        {
-            return outdated.IsSeen
-                ? $"Member {outdated.Member} runs a version whose members cannot change. Update it first."
-                : $"Member {outdated.Member} was not seen since this one has started. Members can change once all that stay have shown that they know how.";
-        }
-
         if (next.Version > IncarnationRecord.MaxGeneration)
         {
             return "The members of this cluster have changed a million times, and cannot any more.";

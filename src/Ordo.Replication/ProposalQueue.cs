@@ -6,7 +6,7 @@ namespace Ordo.Replication;
 /// <summary>The commands that clients gave to this member, until its own state has applied them.</summary>
 /// <remarks>A command gets its origin number when it first leaves for the order, because from then on its place
 /// must be filled: earlier it can still be refused as not done, later its outcome is unknown until seen.</remarks>
-internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
+public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
     private readonly Queue<SubmitCommandInput> _unnumberedCommands = new();
     private readonly List<Proposal> _numberedProposals = [];
@@ -198,8 +198,9 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         }
     }
 
-    public void CompleteCommand(ulong number, in CommandResult result, Instant now, MemberEffects effects)
+    public void CompleteCommand(in ApplyResult applied, Instant now, MemberEffects effects)
     {
+        var number = applied.Origin.CommandNumber;
         if (number != FirstPendingCommandNumber || _firstPendingProposalIndex >= _numberedProposals.Count)
         {
             throw new MemberInvariantException(
@@ -212,7 +213,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
         var completed = DequeueFirstNumberedProposal();
         if (!completed.IsReportedAsOutcomeUnknown)
         {
-            effects.CommandResults.Add((completed.Input.Callback, result));
+            effects.CommandResults.Add((completed.Input.Callback, applied.Result, applied.Position));
         }
     }
 
@@ -241,7 +242,7 @@ internal sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOpti
                 )
             )
             {
-                effects.CommandResults.Add((covered.Input.Callback, result));
+                effects.CommandResults.Add((covered.Input.Callback, result, state.Position));
             }
             else
             {

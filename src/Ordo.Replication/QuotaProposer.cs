@@ -41,7 +41,7 @@ internal sealed class QuotaProposer(Quotas capacity) : ICommandCallback
         return _isProposalPending ? new SetQuotasCommand(target) : null;
     }
 
-    public void OnCompleted(in CommandResult result) => _isProposalPending = false;
+    public void OnCompleted(in CommandResult result, ulong position) => _isProposalPending = false;
 
     public void OnFailed(in Failure failure)
     {

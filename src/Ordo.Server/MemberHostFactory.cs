@@ -1,5 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Ordo.Server.Backends;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Metrics;
 using Ordo.Server.Options;
@@ -38,12 +39,15 @@ internal static class MemberHostFactory
             ClusterName = options.ClusterName,
             HasFirstAdmin = options.FirstAdminToken.Length > 0,
             SettingPrefix = options.SettingNamePrefixInMessages,
-            BackendFactory =
-                options.LogBackendName == "etcd"
-                    ? EtcdBackend.CreateFactory(options.EtcdOptions, options.Bootstrap)
-                    : null,
+            LogBackend = CreateLogBackend(options),
             CertificateProvider = options.Certificate is { HasCa: true } certificate ? () => certificate.Current : null,
         };
+
+    /// <summary>Picks the log backend. No other code outside the backends knows which one is in use.</summary>
+    public static ILogBackendProvider CreateLogBackend(OrdoMemberOptions options) =>
+        options.LogBackendName == EtcdLogBackendFactory.BackendName
+            ? new EtcdBackendProvider(options.EtcdOptions, options.ClusterName)
+            : new RaftBackendProvider();
 
     /// <summary>A member without an API port shows no address: nobody can reach it there.</summary>
     private static ConfiguredMember ToConfiguredMember(ClusterFileMember member) =>

@@ -9,9 +9,9 @@ using Microsoft.Extensions.Logging;
 using Ordo.Server.Access;
 using Ordo.Server.Grpc;
 using Ordo.Server.Http;
-using Ordo.Server.Http.OpenApi;
 using Ordo.Server.Metrics;
 using Ordo.Server.Multiplexing;
+using Ordo.Server.Operations;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.Server.WebConsole;
@@ -63,7 +63,14 @@ internal sealed class MemberWebHost(
         builder.Services.AddSingleton(new RequestMemoryLimiter(options.MaxRequestBytes));
         builder.Services.AddRoutingCore();
         BrowserPolicyMiddleware.AddServices(builder.Services);
-        builder.Services.AddOpenApi("v1", ApiDocs.ConfigureDocument);
+        builder.Services.AddSingleton(services => new Authenticator(
+            host,
+            options.FirstAdminToken,
+            options.RequestDeadline,
+            services.GetRequiredService<AuthenticationThrottle>()
+        ));
+        EndpointAuthorization.AddServices(builder.Services);
+        RestApi.AddServices(builder.Services, options.MaxBodyBytes);
         builder
             .WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel =>
@@ -77,12 +84,18 @@ internal sealed class MemberWebHost(
             sockets.MaxReadBufferSize = ConnectionLimits.ReadAheadBytes;
         });
         MultiProtocolPort.AddServices(builder.Services);
-        GrpcServiceRegistration.AddServices(builder.Services, host, options);
+        builder.Services.AddSingleton(services => new OperationHost(
+            host,
+            options.RequestDeadline,
+            services.GetRequiredService<RequestMemoryLimiter>(),
+            services.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
+        ));
+        GrpcServiceRegistration.AddServices(builder.Services);
         RegisterMetrics(portLimits, apiPort, options.Certificate, host.Metrics.Meter);
         TelemetrySetup.AddServices(builder, host.Metrics.Meter, options, otlpEndpoint);
         configure(builder.WebHost);
         var app = builder.Build();
-        ConfigurePipeline(app, host, options);
+        ConfigurePipeline(app, options);
         var history = new MetricsHistory(host.Metrics.Meter, TimeProvider.System);
         history.MapEndpoint(app);
         return new MemberWebHost(
@@ -162,37 +175,20 @@ internal sealed class MemberWebHost(
         );
     }
 
-    private static void ConfigurePipeline(WebApplication app, MemberHost host, OrdoMemberOptions options)
+    private static void ConfigurePipeline(WebApplication app, OrdoMemberOptions options)
     {
-        var frontEnd = new HttpFrontEnd(host, options.RequestDeadline, options.MaxBodyBytes);
         SlowClientGuard.Use(app, TimeProvider.System);
         HttpOptionsHealthCheckMiddleware.Use(app);
         HeadRequestMiddleware.UseRoutingWithHeadAsGet(app);
         BrowserPolicyMiddleware.Use(app, options);
-        var throttle = app.Services.GetRequiredService<AuthenticationThrottle>();
-        new AuthenticationMiddleware(host, options.FirstAdminToken, options.RequestDeadline, throttle).Use(app);
+        app.UseAuthentication();
+        app.UseAuthorization();
         MemoryLimitedBodyReader.Use(app, app.Services.GetRequiredService<RequestMemoryLimiter>());
         UnmatchedRouteMiddleware.Use(app);
-        RequestParameterValidator.Use(app);
-        new NextIdsEndpoint(frontEnd).Map(app);
-        new SequenceEndpoints(frontEnd).Map(app);
-        new IdempotencyKeyEndpoint(frontEnd).Map(app);
-        new TopicEndpoints(frontEnd).Map(app);
-        new MessageEndpoints(frontEnd, app.Lifetime.ApplicationStopping).Map(app);
-        new CheckpointEndpoints(frontEnd).Map(app);
-        new SessionEndpoints(frontEnd).Map(app);
-        new ClusterStatusEndpoint(frontEnd).Map(app);
-        new TransferLeaderEndpoint(frontEnd).Map(app);
-        new MembershipEndpoint(frontEnd).Map(app);
-        new AccessEndpoints(frontEnd).Map(app);
-        new QuotaEndpoint(frontEnd).Map(app);
-        new BackupEndpoint(frontEnd).Map(app);
-        new RegisterEndpoints(frontEnd).Map(app);
-        new RestoreFenceEndpoints(frontEnd).Map(app);
-        new HealthEndpoints(frontEnd).Map(app);
+        RestRoute.Use(app);
+        RestApi.MapEndpoints(app);
         MetricsEndpoint.Map(app);
         StatusPage.MapEndpoints(app);
         GrpcServiceRegistration.MapEndpoints(app);
-        app.MapOpenApi().AllowUnauthenticated();
     }
 }

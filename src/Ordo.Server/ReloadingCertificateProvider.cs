@@ -97,32 +97,27 @@ internal sealed partial class ReloadingCertificateProvider
 
     private static MemberCertificates LoadCertificates(TlsFilePaths files, DateTimeOffset now)
     {
-        var certificates = ReadFile(SettingDefinitions.TlsCertificateFile, files.CertificatePath);
-        var key = ReadFile(SettingDefinitions.TlsKeyFile, files.PrivateKeyPath);
+        var certificates = ReadFile(SettingKeys.TlsCertificate, files.CertificatePath);
+        var key = ReadFile(SettingKeys.TlsKey, files.PrivateKeyPath);
         X509Certificate2Collection chain = [];
         X509Certificate2Collection caCertificates = [];
         X509Certificate2? certificateWithKey = null;
         try
         {
-            ImportPem(chain, SettingDefinitions.TlsCertificateFile, files.CertificatePath, certificates);
+            ImportPem(chain, SettingKeys.TlsCertificate, files.CertificatePath, certificates);
             using var leaf = chain[0];
             chain.RemoveAt(0);
             EnsureSupportedKeyType(leaf, files);
             var errorText = key.Contains("ENCRYPTED", StringComparison.Ordinal)
                 ? "no private key without a password"
-                : $"no private key in PEM that belongs to {SettingDefinitions.TlsCertificateFile.Key}, '{files.CertificatePath}'";
-            ParseOrThrow(SettingDefinitions.TlsKeyFile, files.PrivateKeyPath, errorText, () =>
+                : $"no private key in PEM that belongs to {SettingKeys.TlsCertificate}, '{files.CertificatePath}'";
+            ParseOrThrow(SettingKeys.TlsKey, files.PrivateKeyPath, errorText, () =>
                 certificateWithKey = PemCertificate.Parse(certificates, key)
             );
             EnsureWithinValidityPeriod(leaf, files, now);
             if (files.CaPath.Length > 0)
             {
-                ImportPem(
-                    caCertificates,
-                    SettingDefinitions.TlsCaFile,
-                    files.CaPath,
-                    ReadFile(SettingDefinitions.TlsCaFile, files.CaPath)
-                );
+                ImportPem(caCertificates, SettingKeys.TlsCa, files.CaPath, ReadFile(SettingKeys.TlsCa, files.CaPath));
             }
 
             return new MemberCertificates(
@@ -142,12 +137,7 @@ internal sealed partial class ReloadingCertificateProvider
         }
     }
 
-    private static void ImportPem(
-        X509Certificate2Collection collection,
-        SettingDefinition setting,
-        string path,
-        string pem
-    )
+    private static void ImportPem(X509Certificate2Collection collection, string setting, string path, string pem)
     {
         ParseOrThrow(setting, path, "no certificate in PEM", () => collection.ImportFromPem(pem));
         if (collection.Count == 0)
@@ -187,7 +177,7 @@ internal sealed partial class ReloadingCertificateProvider
         if (leaf.GetKeyAlgorithm() is ed25519 or ed448)
         {
             throw CreateFileException(
-                SettingDefinitions.TlsCertificateFile,
+                SettingKeys.TlsCertificate,
                 files.CertificatePath,
                 "Ed25519 and Ed448 keys are not supported. Use a certificate with an RSA or ECDSA key."
             );
@@ -200,14 +190,14 @@ internal sealed partial class ReloadingCertificateProvider
         if (now < notBefore || now >= notAfter)
         {
             throw CreateFileException(
-                SettingDefinitions.TlsCertificateFile,
+                SettingKeys.TlsCertificate,
                 files.CertificatePath,
                 $"it is valid from {notBefore:u} to {notAfter:u}, and now is {now:u}."
             );
         }
     }
 
-    private static string ReadFile(SettingDefinition setting, string path)
+    private static string ReadFile(string setting, string path)
     {
         try
         {
@@ -226,7 +216,7 @@ internal sealed partial class ReloadingCertificateProvider
         }
     }
 
-    private static void ParseOrThrow(SettingDefinition setting, string path, string errorText, Action parse)
+    private static void ParseOrThrow(string setting, string path, string errorText, Action parse)
     {
         try
         {
@@ -239,11 +229,11 @@ internal sealed partial class ReloadingCertificateProvider
     }
 
     private static ServerStartException CreateFileException(
-        SettingDefinition setting,
+        string setting,
         string path,
         string reason,
         Exception? cause = null
-    ) => new($"{setting.Key} is '{path}': {reason}", cause ?? new CryptographicException(reason));
+    ) => new($"{setting} is '{path}': {reason}", cause ?? new CryptographicException(reason));
 
     [LoggerMessage(
         EventId = 1,

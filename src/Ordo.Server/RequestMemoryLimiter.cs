@@ -1,7 +1,5 @@
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 using Ordo.Server.Access;
-using Ordo.Server.Http;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
 namespace Ordo.Server;
@@ -16,8 +14,7 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     /// <summary>A body up to this size uses less memory than its connection, so it needs no reservation.</summary>
     public const int MaxBytesWithoutReservation = 16 * 1024;
 
-    public static readonly HttpProblem MemoryLimitReachedProblem = HttpProblem.Unavailable(
-        "unavailable",
+    public static readonly OperationError LimitReachedError = OperationError.Unavailable(
         "Busy: too many large requests are in progress at this member. Retry after a moment."
     );
 
@@ -27,41 +24,18 @@ internal sealed class RequestMemoryLimiter(long maxBytes)
     private readonly Dictionary<ulong, long> _reservedBytesByUserId = [];
     private long _reservedBytes;
 
-    /// <summary>Reserves memory until the request ends. Returns the error if there is not enough.</summary>
-    public static HttpProblem? ReserveUntilRequestEnds(HttpContext context, long bytes)
-    {
-        if (bytes <= MaxBytesWithoutReservation)
-        {
-            return null;
-        }
-
-        var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
-        if (memory.TryReserve(Caller.FromHttpContext(context).User, bytes) is not { } reservation)
-        {
-            return MemoryLimitReachedProblem;
-        }
-
-        context.Response.RegisterForDispose(reservation);
-        return null;
-    }
-
     /// <summary>Reserves memory for one page of a stream, and waits until there is enough.</summary>
     /// <returns>The reservation, to be disposed once the page is sent, or null if the page is small.</returns>
-    public static async ValueTask<IDisposable?> WaitAndReserveAsync(
-        HttpContext context,
-        long bytes,
-        CancellationToken cancellation
-    )
+    public async ValueTask<IDisposable?> WaitAndReserveAsync(Caller caller, long bytes, CancellationToken cancellation)
     {
         if (bytes <= MaxBytesWithoutReservation)
         {
             return null;
         }
 
-        var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
         while (true)
         {
-            if (memory.TryReserve(Caller.FromHttpContext(context).User, bytes) is { } reservation)
+            if (TryReserve(caller.User, bytes) is { } reservation)
             {
                 return reservation;
             }

@@ -9,7 +9,7 @@ namespace Ordo.Server;
 /// <remarks>What it gave is all it holds, so that a reader that pauses costs no more than a page.</remarks>
 /// <param name="hasRead">Whether its face has read the topic for it before.</param>
 internal sealed class TopicReader(
-    IStateReader member,
+    MemberHost member,
     string topic,
     TopicCursor from,
     TimeSpan deadline,
@@ -27,7 +27,7 @@ internal sealed class TopicReader(
     /// <summary>The next messages, as soon as there are some; or why there will be none.</summary>
     public async Task<ReadOutcome<TopicPage>> WaitForNextPageAsync(
         CancellationToken cancellation,
-        int limit = TopicTable.MaxPageMessages
+        int limit = TopicRules.MaxPageMessages
     )
     {
         // The first read covers all that was acknowledged before. From then on this member's own state is never older
@@ -48,7 +48,7 @@ internal sealed class TopicReader(
     }
 
     /// <summary>Runs on the event loop, and again after each change of the topic while it returns null.</summary>
-    private TopicPage? ReadPage(TopicTable topics, int limit)
+    private TopicPage? ReadPage(ITopicsView topics, int limit)
     {
         _nextCursor = topics.BindCursorToTopicId(topic, _nextCursor);
         return WaitsForTopicCreation && _nextCursor.IsAtStartWithoutTopicId

@@ -1,10 +1,11 @@
 namespace Ordo.Testing;
 
-/// <summary>What goes wrong with the calls of a test member.</summary>
+/// <summary>Injects faults between the client of a test and its member.</summary>
 /// <remarks>
-/// Each call that takes ids, creates, changes or removes uses up one fault, in the order they were set. Reads and
-/// checkpoints use none. A call ends as it does in production when its whole time-out has passed, but at once. All
-/// methods may be called from any thread.
+/// Each call that issues IDs, publishes, creates, changes or removes something uses up one fault, in the order in which
+/// the calls are sent. Reads and checkpoints use none. A fault applies to the whole call, including the client's
+/// retries. The call ends as it would in production after its timeout, but without waiting that long. All members of
+/// this class are thread-safe.
 /// </remarks>
 public sealed class OrdoFaults
 {
@@ -15,7 +16,7 @@ public sealed class OrdoFaults
 
     internal OrdoFaults() { }
 
-    /// <summary>How many faults are set and not used up.</summary>
+    /// <summary>Gets the number of faults that no call has used yet.</summary>
     public int PendingCount
     {
         get
@@ -28,25 +29,38 @@ public sealed class OrdoFaults
     }
 
     /// <summary>
-    /// The next calls are refused as a busy cluster refuses them: <c>OrdoUnavailableException</c>, and nothing happens.
+    /// Makes the next calls fail with <see cref="Client.OrdoUnavailableException"/>, as in an overloaded cluster. They
+    /// have no effect.
     /// </summary>
-    /// <param name="count">How many, at least 1.</param>
+    /// <param name="count">The number of calls, at least 1.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is less than 1.</exception>
     public void FailAsUnavailable(int count = 1) => EnqueueFaults(FaultKind.Unavailable, count);
 
     /// <summary>
-    /// The next calls are lost on their way to the cluster: <c>OrdoOutcomeUnknownException</c>, and nothing happened.
+    /// Drops the requests of the next calls. They have no effect, and fail with
+    /// <see cref="Client.OrdoOutcomeUnknownException"/>.
     /// </summary>
-    /// <param name="count">How many, at least 1.</param>
+    /// <param name="count">The number of calls, at least 1.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is less than 1.</exception>
     public void DropRequests(int count = 1) => EnqueueFaults(FaultKind.RequestDropped, count);
 
-    /// <summary>The next calls take effect, and their answers are lost: <c>OrdoOutcomeUnknownException</c>.</summary>
-    /// <remarks>With a key, asking again gets the same ids.</remarks>
-    /// <param name="count">How many, at least 1.</param>
+    /// <summary>
+    /// Drops the responses to the next calls. They take effect, but fail with
+    /// <see cref="Client.OrdoOutcomeUnknownException"/>.
+    /// </summary>
+    /// <remarks>A retry with the same idempotency key returns the same IDs.</remarks>
+    /// <param name="count">The number of calls, at least 1.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="count"/> is less than 1.</exception>
     public void DropResponses(int count = 1) => EnqueueFaults(FaultKind.ResponseDropped, count);
 
     /// <summary>
-    /// The next call waits on its way until it is released; cancelled meanwhile: <c>OrdoCanceledException</c>.
+    /// Holds the next call between the client and the member, until it is resumed or its timeout expires.
     /// </summary>
+    /// <remarks>
+    /// Canceling a paused request for IDs or a paused publication throws <see cref="Client.OrdoCanceledException"/>.
+    /// The client sends all other writes one at a time, so pausing one of those also delays the ones after it.
+    /// </remarks>
+    /// <returns>The handle that resumes the call.</returns>
     public PausedCall PauseNextCall()
     {
         var pausedCall = new PausedCall();
@@ -60,16 +74,15 @@ public sealed class OrdoFaults
     }
 
     /// <summary>
-    /// From now on nobody leads: every call is not done, linearizable reads included, until <see cref="Reset"/>.
+    /// Makes all writes and linearizable reads fail with <see cref="Client.OrdoUnavailableException"/> until
+    /// <see cref="Reset"/>.
     /// </summary>
     /// <remarks>
-    /// Local reads and the cluster's description are answered, as in production. Faults that are set wait meanwhile.
+    /// Local reads and the cluster description still work, as in production. Pending faults are not used up.
     /// </remarks>
     public void LoseLeader() => _isLeaderLost = true;
 
-    /// <summary>
-    /// Everything is well: the leader is back, faults not used up are forgotten, and held calls go on.
-    /// </summary>
+    /// <summary>Restores the leader, discards the pending faults, and resumes all paused calls.</summary>
     public void Reset()
     {
         List<PausedCall> pausedCalls;
@@ -81,19 +94,17 @@ public sealed class OrdoFaults
             _pausedCalls.Clear();
         }
 
-        pausedCalls.ForEach(call => call.Resume()); // Outside the lock: what goes on may set the next fault.
+        pausedCalls.ForEach(call => call.Resume()); // Outside the lock, because a resumed call may add a fault.
     }
 
     internal bool IsLeaderLost => _isLeaderLost;
 
-    /// <summary>The fault of the call that is made now.</summary>
+    /// <summary>Removes and returns the fault for a new call.</summary>
     internal Fault DequeueFault()
     {
         lock (_lock)
         {
-            return _isLeaderLost ? new Fault(FaultKind.Unavailable)
-                : _pendingFaults.TryDequeue(out var fault) ? fault
-                : default;
+            return _pendingFaults.TryDequeue(out var fault) ? fault : default;
         }
     }
 
@@ -110,7 +121,7 @@ public sealed class OrdoFaults
     }
 }
 
-/// <summary>A call that stops on its way to the member until the test lets it go on.</summary>
+/// <summary>A call that is held on its way to the member until the test resumes it.</summary>
 public sealed class PausedCall
 {
     private readonly TaskCompletionSource _pausedCompletionSource = new(
@@ -122,10 +133,10 @@ public sealed class PausedCall
 
     internal PausedCall() { }
 
-    /// <summary>Completes when the call has stopped: it has left its caller, and the member has not seen it.</summary>
+    /// <summary>Gets a task that completes when the client has sent the call. The member has not received it.</summary>
     public Task WhenPaused => _pausedCompletionSource.Task;
 
-    /// <summary>Lets the call go on, also one that comes later.</summary>
+    /// <summary>Lets the call continue. If the call has not been made yet, it will not pause.</summary>
     public void Resume() => _resumedCompletionSource.TrySetResult();
 
     internal Task SignalPausedAndWaitForResumeAsync()
@@ -135,10 +146,9 @@ public sealed class PausedCall
     }
 }
 
-/// <summary>One fault that is set for a call to come.</summary>
+/// <summary>The fault of one call. The default value means no fault.</summary>
 internal readonly record struct Fault(FaultKind Kind, PausedCall? PausedCall = null);
 
-/// <summary>What becomes of one call.</summary>
 internal enum FaultKind
 {
     None,

@@ -7,11 +7,10 @@ using Ordo.Storage;
 
 namespace Ordo.Testing;
 
-/// <summary>A cluster of one member in the memory of a test, without files and sockets.</summary>
+/// <summary>A cluster of one member that runs in the memory of a test, without files or sockets.</summary>
 /// <remarks>
-/// It is the member, the order and the state that a server runs, over a disk in memory. What a test takes from
-/// <see cref="Client"/> it gets as from a server, and <see cref="Faults"/> lets calls fail as they do when servers
-/// fail.
+/// The member runs the same code as a server, on an in-memory disk. <see cref="Client"/> is the production
+/// <see cref="OrdoClient"/>, and <see cref="Faults"/> makes its calls fail as they do when servers fail.
 /// </remarks>
 /// <example>
 /// <code>
@@ -24,24 +23,30 @@ namespace Ordo.Testing;
 /// </example>
 public sealed class OrdoTestMember : IAsyncDisposable
 {
+    internal const int MemberId = 1;
+
     private readonly MemoryDisk _disk = new();
+    private readonly InProcessTransport _transport = new();
+    private readonly TimeSpan _callTimeout;
     private readonly TimeProvider _timeProvider;
     private volatile MemberHost _host = null!;
 
     private OrdoTestMember(OrdoTestOptions options)
     {
         _timeProvider = options.TimeProvider ?? new ManualWallClock(OrdoTestOptions.DefaultStartTime);
-        Client = InProcessClient.ForTests(new FaultInjectingMember(Faults, () => _host), options.Timeout);
+        _callTimeout = options.Timeout;
+        Client = FaultInjectingTransport.CreateClient(_transport, Faults, _callTimeout);
     }
 
-    /// <summary>The client, to be given to what is tested.</summary>
+    /// <summary>Gets the client to pass to the code under test.</summary>
     public IOrdoClient Client { get; }
 
-    /// <summary>What goes wrong.</summary>
+    /// <summary>Gets the faults that apply to the calls of <see cref="Client"/>.</summary>
     public OrdoFaults Faults { get; } = new();
 
-    /// <summary>Starts a member with nothing in it. It takes some milliseconds.</summary>
-    /// <param name="options">Null for the defaults.</param>
+    /// <summary>Starts an empty member, which takes a few milliseconds.</summary>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <returns>The running member.</returns>
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public static async Task<OrdoTestMember> StartAsync(OrdoTestOptions? options = null)
     {
@@ -50,32 +55,42 @@ public sealed class OrdoTestMember : IAsyncDisposable
         return member;
     }
 
-    /// <summary>Moves the member's own time, so that keys expire.</summary>
-    /// <param name="delta">How far; not backwards.</param>
-    /// <exception cref="InvalidOperationException">The test gave a clock: move that one.</exception>
+    /// <summary>Advances the member's clock, so that idempotency keys and messages expire.</summary>
+    /// <remarks>The timeouts of calls use real time and are not affected.</remarks>
+    /// <param name="delta">The amount of time, which must not be negative.</param>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="delta"/> is negative.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The member uses <see cref="OrdoTestOptions.TimeProvider"/>. Advance that clock instead.
+    /// </exception>
     public void AdvanceTime(TimeSpan delta)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(delta, TimeSpan.Zero);
         var timeProvider =
             _timeProvider as ManualWallClock
             ?? throw new InvalidOperationException(
-                $"This member goes by the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}: move that one."
+                $"This member uses the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}. Advance that clock instead."
             );
         timeProvider.Advance(delta);
     }
 
-    /// <summary>Kills the member and starts it again from its disk, as a crash of its process does.</summary>
+    /// <summary>Simulates a crash of the member's process, and restarts the member from its disk.</summary>
     /// <remarks>
-    /// Calls under way end as their outcome was; what the member acknowledged is there. Faults stay as they were set.
+    /// Everything that the member has acknowledged is preserved. The client reconnects and repeats its pending calls,
+    /// and each takes effect once. Pending faults remain.
     /// </remarks>
+    /// <returns>A task that completes when the member accepts requests again.</returns>
     public async Task RestartAsync()
     {
+        _transport.Detach();
         _disk.SimulateProcessKill();
         await _host.DisposeAsync();
         await StartHostAsync();
     }
 
-    /// <summary>Ends the member; what it held is gone. Calls that are held are released first.</summary>
+    /// <summary>
+    /// Resumes paused calls, disposes of the client, and stops the member. All its data is discarded.
+    /// </summary>
+    /// <returns>A task that completes when the member has stopped.</returns>
     public async ValueTask DisposeAsync()
     {
         Faults.Reset();
@@ -87,11 +102,11 @@ public sealed class OrdoTestMember : IAsyncDisposable
         MemberHost.Open(
             new MemberHostOptions
             {
-                SelfId = FaultInjectingMember.MemberId,
-                Members = [new ConfiguredMember(FaultInjectingMember.MemberId, new DnsEndPoint("localhost", 0), "")],
+                SelfId = MemberId,
+                Members = [new ConfiguredMember(MemberId, new DnsEndPoint("localhost", 0), "")],
                 DataDirectory = "memory",
                 AllowsBootstrap = true,
-                SegmentBytes = 9 * 1024 * 1024, // One file of the log holds the largest batch.
+                SegmentBytes = 9 * 1024 * 1024, // Just enough for the largest batch.
             },
             NullLoggerFactory.Instance,
             disk,
@@ -105,14 +120,15 @@ public sealed class OrdoTestMember : IAsyncDisposable
         await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         if (host.StopReasonTask.IsCompleted)
         {
-            throw new InvalidOperationException($"The member does not start: {await host.StopReasonTask}");
+            throw new InvalidOperationException($"The member failed to start: {await host.StopReasonTask}");
         }
 
         _host = host;
+        _transport.Attach(host, _callTimeout);
     }
 }
 
-/// <summary>A time that stands still until somebody moves it.</summary>
+/// <summary>A wall clock that moves only when it is advanced.</summary>
 internal sealed class ManualWallClock(DateTimeOffset start) : TimeProvider
 {
     private long _advancedTicks;

@@ -8,26 +8,28 @@ using Ordo.Testing;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Puts the member of a whole program that is tested into memory.</summary>
+/// <summary>Replaces the Ordo member or cluster of an application under test.</summary>
 public static class OrdoTestServiceCollectionExtensions
 {
     /// <summary>
-    /// Gives a program a member in memory, as <see cref="OrdoTestMember"/> is one, whatever its configuration says.
+    /// Gives the application an in-memory member like <see cref="OrdoTestMember"/>, regardless of its configuration.
     /// </summary>
     /// <remarks>
-    /// It stands in place of the member of <c>AddOrdoMember()</c> or the client of <c>AddOrdoClient()</c>, and opens no
-    /// file and no port. <see cref="OrdoFaults"/> is a service of the program from then on.
+    /// It replaces the member of <c>AddOrdoMember()</c> or the client of <c>AddOrdoClient()</c>, and opens no file or
+    /// port. It also registers <see cref="OrdoFaults"/> as a service.
     /// </remarks>
     /// <param name="services">
-    /// The program's, with its own in them: in <c>ConfigureTestServices</c> of <c>WebApplicationFactory</c>.
+    /// The services after the application has registered its own, for example in <c>ConfigureTestServices</c> of
+    /// <c>WebApplicationFactory</c>.
     /// </param>
-    /// <param name="options">Null for the defaults.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <returns>The same services, for chaining.</returns>
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
     public static IServiceCollection UseOrdoInMemory(this IServiceCollection services, OrdoTestOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(services);
         var testOptions = OrdoTestOptions.GetValidatedOrDefault(options);
-        services.AddOrdoMember(ConfigureSingleMember);
+        services.AddOrdoMember(member => ConfigureSingleMember(member, testOptions.Timeout));
         services.Replace(
             ServiceDescriptor.Singleton<MemberHostOpener>(
                 (_, _) =>
@@ -40,22 +42,21 @@ public static class OrdoTestServiceCollectionExtensions
         services.Replace(ServiceDescriptor.Singleton(new OrdoFaults()));
         services.Replace(
             ServiceDescriptor.Singleton<IOrdoClient>(provider =>
-            {
-                var embeddedMember = provider.GetRequiredService<EmbeddedMember>();
-                var member = new FaultInjectingMember(provider.GetRequiredService<OrdoFaults>(), () =>
-                    embeddedMember.MemberHost
-                    ?? throw new InvalidOperationException("The program that is tested has not started.")
-                );
-                return InProcessClient.ForTests(member, testOptions.Timeout);
-            })
+                FaultInjectingTransport.CreateClient(
+                    provider.GetRequiredService<EmbeddedMember>().Transport,
+                    provider.GetRequiredService<OrdoFaults>(),
+                    testOptions.Timeout
+                )
+            )
         );
         return services;
     }
 
-    private static void ConfigureSingleMember(OrdoMemberOptions options)
+    private static void ConfigureSingleMember(OrdoMemberOptions options, TimeSpan timeout)
     {
+        options.Timeout = timeout;
         options.Members.Clear();
-        options.MemberId = FaultInjectingMember.MemberId;
+        options.MemberId = OrdoTestMember.MemberId;
         options.ApiPort = 0;
         options.DataDirectory = "memory"; // Only a name, for the log.
     }

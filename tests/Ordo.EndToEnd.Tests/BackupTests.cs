@@ -303,7 +303,7 @@ public sealed class BackupTests
         }
 
         IReadOnlyList<AccessUser> ReadUsers(string dataDirectory) =>
-            MemberDirectory
+            DataDirectories
                 .RecoverStateIncludingUncommitted(Path.Combine(cluster.WorkingDirectory, dataDirectory, "member-1"))
                 .State.AccessControl.Users;
 
@@ -329,7 +329,7 @@ public sealed class BackupTests
 
         // This is what a restore leaves behind when it is killed while it reads the backup.
         var firstMemberDirectory = Path.Combine(cluster.WorkingDirectory, "restored", "member-1");
-        PendingRestore.Begin(PosixDisk.CreateDirectory(firstMemberDirectory), firstMemberDirectory).Dispose();
+        DataDirectories.BeginRestore(PosixDisk.CreateDirectory(firstMemberDirectory), firstMemberDirectory).Dispose();
         string[] upArguments = ["up", "--data", "restored", "--base-port", $"{MemberPorts.AllocateBasePort(3)}"];
         (await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, upArguments)).AssertFailedWithOneErrorLine(
             1,
@@ -340,11 +340,11 @@ public sealed class BackupTests
         (
             await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "restore", "missing", "--data", "restored")
         ).AssertFailedWithOneErrorLine(1, "missing");
-        Assert.True(PendingRestore.ExistsInDirectory(firstMemberDirectory));
+        Assert.True(DataDirectories.HasPendingRestore(firstMemberDirectory));
 
         await RestoreClusterAndGetAddressAsync(cluster.WorkingDirectory, "restore", "ordo.backup");
         Assert.True(
-            MemberDirectory
+            DataDirectories
                 .RecoverStateIncludingUncommitted(firstMemberDirectory)
                 .State.Sequences.TryGet("invoices", out _)
         );

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
@@ -121,11 +122,17 @@ public sealed class EtcdBackendTests
             "--backend",
             "etcd",
             "--etcd",
-            etcd.CommaSeparatedClientEndpoints
+            etcd.CommaSeparatedClientEndpoints,
+            "--etcd-prefix",
+            "team/"
+        );
+        Assert.Equal(
+            $"backend: etcd at {etcd.CommaSeparatedClientEndpoints}, healthy",
+            (await cluster.RunOrdoAndGetOutputAsync("cluster", "status"))[0]
         );
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("next", SequenceName));
         Assert.Equal(["1"], await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "hello"));
-        Assert.NotEmpty(await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "ordo/log/"));
+        Assert.NotEmpty(await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "team/log/"));
         await cluster.RestartAsync();
         Assert.Equal(2, (await cluster.GetMemberClient(3).NextIdsAsync(SequenceName)).FirstIssuedId);
         Assert.Equal(
@@ -394,6 +401,72 @@ public sealed class EtcdBackendTests
     }
 
     [Fact]
+    public async Task Idle_member_is_not_ready_while_etcd_is_down()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster)
+        );
+        var member = cluster.GetMemberClient(1);
+        var status = (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson;
+        Assert.Equal(
+            $$"""{"name":"etcd","endpoints":["{{etcd.CommaSeparatedClientEndpoints}}"],"healthy":true,"detail":""}""",
+            status.GetProperty("backend").GetRawText()
+        );
+        Assert.Equal(JsonValueKind.Null, status.GetProperty("leader").ValueKind);
+
+        await etcd.KillServerAsync(0);
+        Assert.False(await member.IsReadyAsync());
+        await WaitUntilBackendIsUnhealthyAsync(member, "whether etcd:servers is right");
+
+        etcd.StartServer(0);
+        await cluster.WaitUntilReadyAsync();
+        Assert.True((await GetBackendStatusAsync(member)).GetProperty("healthy").GetBoolean());
+    }
+
+    [Fact]
+    public async Task Idle_member_is_not_ready_while_etcd_has_a_NOSPACE_alarm()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync(quotaBytes: 1024 * 1024);
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster)
+        );
+        var member = cluster.GetMemberClient(1);
+        Assert.Equal(1, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
+
+        await etcd.FillUntilNoSpaceAlarmAsync("somebody-else");
+        await WaitUntilBackendIsUnhealthyAsync(member, "NOSPACE");
+
+        await etcd.RunEtcdctlWithRetryAsync("del", "somebody-else");
+        await etcd.RunEtcdctlWithRetryAsync("compact", "--physical", $"{await etcd.GetLatestRevisionAsync()}");
+        await etcd.RunEtcdctlWithRetryAsync("defrag");
+        await etcd.RunEtcdctlWithRetryAsync("alarm", "disarm");
+        await cluster.WaitUntilReadyAsync();
+        Assert.Equal(2, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
+    }
+
+    [Fact]
+    public async Task Membership_changes_and_leader_transfers_are_rejected()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(2, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster)
+        );
+        var server = cluster.GetMemberClient(1).ApiAddress;
+        var removal = await TestChildProcess.RunOrdoAsync(
+            cluster.WorkingDirectory,
+            "cluster",
+            "remove",
+            "2",
+            "--server",
+            server
+        );
+        Assert.Contains("Edit the member list", Assert.Single(removal.ErrorLines), StringComparison.Ordinal);
+        var transfer = await cluster.GetMemberClient(1).SendAsync(HttpMethod.Post, "v1/cluster/transfer-leader");
+        Assert.Contains("A cluster on etcd has no leader", transfer.Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Authenticates_to_etcd_with_a_certificate_and_a_user()
     {
         await using var etcd = await EtcdTestCluster.StartAsync(isSecure: true);
@@ -502,7 +575,40 @@ public sealed class EtcdBackendTests
                 "--set",
                 "etcd:servers="
             )
-        ).AssertFailedWithOneErrorLine(1, "comes from an etcd: start it with --backend etcd");
+        ).AssertFailedWithOneErrorLine(
+            1,
+            "was created with the log backend 'etcd'. Start the member with --backend etcd"
+        );
+    }
+
+    [Fact]
+    public async Task Prefix_of_an_earlier_format_is_rejected_and_left_unchanged()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        await using var cluster = await OrdoServeCluster.StartAsync(1, prepare: cluster =>
+            etcd.ConfigureAsOrdoBackend(cluster, ("prefix", "old/"))
+        );
+        await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
+        await cluster.KillMemberAsync(1);
+        await etcd.RunEtcdctlWithRetryAsync("del", "old/format"); // Format 1 did not have this key.
+        var before = await ReadKeysAsync();
+
+        var result = await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "serve", "--member", "1");
+
+        Assert.Equal(1, result.ExitCode);
+        Assert.Contains(
+            "in etcd have format 1, which another version of Ordo wrote",
+            result.ErrorLines[^1],
+            StringComparison.Ordinal
+        );
+        Assert.Equal(before, await ReadKeysAsync());
+
+        // Every start changes the first key. The second range holds the log.
+        async Task<string[]> ReadKeysAsync() =>
+            [
+                .. await etcd.RunEtcdctlWithRetryAsync("get", "old/starts/1"),
+                .. await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "old/log/"),
+            ];
     }
 
     [Fact]
@@ -675,6 +781,25 @@ public sealed class EtcdBackendTests
         await cluster.WaitUntilReadyAsync();
         Assert.Equal(12, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).FirstIssuedId);
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstIssuedId);
+    }
+
+    private static async Task<JsonElement> GetBackendStatusAsync(MemberHttpClient member) =>
+        (await member.SendAsync(HttpMethod.Get, "v1/cluster")).BodyJson.GetProperty("backend");
+
+    /// <summary>
+    /// Waits until the cluster status gives a reason, and checks that the readiness check gives it too.
+    /// </summary>
+    private static async Task WaitUntilBackendIsUnhealthyAsync(MemberHttpClient member, string reason)
+    {
+        await Eventually.TrueAsync($"the backend reports '{reason}'", async () =>
+        {
+            var backend = await GetBackendStatusAsync(member);
+            return !backend.GetProperty("healthy").GetBoolean()
+                && backend.GetProperty("detail").GetString()!.Contains(reason, StringComparison.Ordinal);
+        });
+        var readiness = await member.SendAsync(HttpMethod.Get, "health/ready");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, readiness.StatusCode);
+        Assert.Contains(reason, readiness.Body, StringComparison.Ordinal);
     }
 
     /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>

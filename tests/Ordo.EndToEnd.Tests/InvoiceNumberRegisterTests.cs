@@ -252,7 +252,7 @@ public sealed class InvoiceNumberRegisterTests
         await cluster.RunOrdoAndGetOutputAsync("seq", "create", "letters", "--format", "{yyyy}{MM}{dd}/{id}");
         (await cluster.RunOrdoAsync("next", "letters")).AssertFailedWithOneErrorLine(
             1,
-            "say what the document is dated",
+            "need the date of the document",
             "--date"
         );
         var before = DateTime.Today;

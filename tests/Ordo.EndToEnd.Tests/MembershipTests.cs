@@ -1,9 +1,13 @@
+using System.Net;
 using System.Text.Json.Nodes;
+using Grpc.Core;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Ordo.EndToEnd.Tests.Clusters;
+using Ordo.Protocol.V1;
 
 namespace Ordo.EndToEnd.Tests;
 
@@ -109,13 +113,10 @@ public sealed class MembershipTests
     }
 
     [Fact]
-    public async Task Promote_reports_the_new_role_even_if_the_first_server_lags()
+    public async Task Promote_reports_the_new_role_even_if_a_follower_lags()
     {
-        await using var follower = await StartFakeMemberAsync(Results.StatusCode(503), roleOfMember4: "learner");
-        await using var leader = await StartFakeMemberAsync(
-            Results.Json(new { member = 4 }),
-            roleOfMember4: "follower"
-        );
+        await using var follower = await StartFakeMemberAsync(new FakeClusterService(isLeader: false));
+        await using var leader = await StartFakeMemberAsync(new FakeClusterService(isLeader: true));
         var servers = $"{follower.Urls.Single()},{leader.Urls.Single()}";
 
         var promoted = await TestChildProcess.RunOrdoAsync(
@@ -129,16 +130,18 @@ public sealed class MembershipTests
 
         Assert.Equal(["member 4 votes"], promoted.AssertSuccess());
 
-        static async Task<WebApplication> StartFakeMemberAsync(IResult responseToChange, string roleOfMember4)
+        static async Task<WebApplication> StartFakeMemberAsync(FakeClusterService service)
         {
             var builder = WebApplication.CreateSlimBuilder();
             builder.Logging.ClearProviders();
-            builder.WebHost.UseUrls($"http://127.0.0.1:{TestPortAllocator.AllocateTcp()}");
-            var member = builder.Build();
-            member.MapPost("/v1/cluster/members", () => responseToChange);
-            member.MapGet("/v1/cluster", () =>
-                new { leader = 2, members = new[] { new { id = 4, role = roleOfMember4 } } }
+            builder.WebHost.ConfigureKestrel(kestrel =>
+                kestrel.Listen(IPAddress.Loopback, TestPortAllocator.AllocateTcp(), port =>
+                    port.Protocols = HttpProtocols.Http2
+                )
             );
+            builder.Services.AddSingleton(service).AddGrpc();
+            var member = builder.Build();
+            member.MapGrpcService<FakeClusterService>();
             await member.StartAsync();
             return member;
         }
@@ -275,5 +278,32 @@ public sealed class MembershipTests
         var file = JsonNode.Parse(fullConfig)!;
         file["cluster"]!["members"]!.AsArray().RemoveAt(count);
         File.WriteAllText(path, file.ToJsonString());
+    }
+
+    /// <summary>A leader that has promoted member 4, or a follower that has not applied the promotion yet.</summary>
+    private sealed class FakeClusterService(bool isLeader) : Cluster.ClusterBase
+    {
+        public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
+            Task.FromResult(
+                new DescribeReply
+                {
+                    ClusterId = Guid.Empty.ToString(),
+                    Members =
+                    {
+                        new Member { Id = 4, Role = isLeader ? "follower" : "learner" },
+                    },
+                }
+            );
+
+        public override Task<ChangeMembersReply> ChangeMembers(
+            ChangeMembersRequest request,
+            ServerCallContext context
+        ) =>
+            isLeader
+                ? Task.FromResult(new ChangeMembersReply { Member = 4 })
+                : throw new RpcException(
+                    new Status(StatusCode.Unavailable, "Not the leader."),
+                    new Metadata { { "ordo-reason", "unavailable" } }
+                );
     }
 }

@@ -1,6 +1,3 @@
-using System.Diagnostics;
-using System.Net;
-using System.Security.Cryptography;
 using Ordo.Client;
 using Ordo.EndToEnd.Tests.Clusters;
 using Ordo.EndToEnd.Tests.Failover;
@@ -15,7 +12,6 @@ public sealed class MixedVersionsTests
 {
     private const string NoOlderVersionSkipReason = "No earlier build uses the current storage and peer formats yet.";
     private const string SequenceName = "invoices";
-    private const string TopicName = "news";
     private const int CallerCount = 32;
 
     /// <summary>
@@ -30,7 +26,7 @@ public sealed class MixedVersionsTests
     [Fact(Skip = NoOlderVersionSkipReason)]
     public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call()
     {
-        var baseline = await OlderVersionBuild.GetOrBuildPreTopicsExecutableAsync();
+        var baseline = await OlderVersionBuild.GetOrBuildExecutableAsync();
         await using var cluster = await StartMixedVersionClusterAsync(baseline, 1, 2);
         await using var first = CreateClient(
             Eventually.DefaultTimeout,
@@ -78,49 +74,6 @@ public sealed class MixedVersionsTests
         await AllocateIdsAndAssertConvergedAsync(cluster, history.CallCount);
     }
 
-    [Fact(Skip = NoOlderVersionSkipReason)]
-    public async Task Topics_require_all_members_upgraded_and_then_prevent_downgrade()
-    {
-        var baseline = await OlderVersionBuild.GetOrBuildPreTopicsExecutableAsync();
-        await using var cluster = await StartMixedVersionClusterAsync(baseline, 1, 2);
-        var startedAt = Stopwatch.GetTimestamp();
-        foreach (var oldMember in new[] { 1, 2 })
-        {
-            await AssertPublishUnavailableAsync(cluster, oldMember);
-            Assert.Equal(
-                oldMember,
-                (await cluster.GetMemberClient(oldMember).NextIdsAsync(SequenceName)).FirstIssuedId
-            );
-            var log = (
-                await TestChildProcess.RunAsync(
-                    cluster.WorkingDirectory,
-                    baseline,
-                    ["wal", cluster.GetDataDirectory(oldMember)]
-                )
-            ).AssertSuccess();
-            Assert.DoesNotContain(log, line => line.Contains("unreadable", StringComparison.Ordinal));
-            var rejections = cluster
-                .GetMemberStderrLines(oldMember)
-                .Count(line => line.Contains("speaks version", StringComparison.Ordinal));
-            Assert.InRange(rejections, 0, 1 + (int)Stopwatch.GetElapsedTime(startedAt).TotalMinutes);
-            await RestartMemberWithExecutableAsync(cluster, oldMember, Repository.OrdoExecutablePath);
-        }
-
-        foreach (var member in cluster.MemberClients)
-        {
-            using var client = CreateClient(Eventually.DefaultTimeout, member);
-            Assert.Equal(
-                member.MemberId,
-                await client
-                    .GetTopic(TopicName)
-                    .PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken)
-            );
-        }
-
-        await AllocateIdsAndAssertConvergedAsync(cluster, ids: 2);
-        await AssertOlderVersionRejectsDirectoryAsync(cluster, baseline, member: 3);
-    }
-
     private static Task<OrdoServeCluster> StartMixedVersionClusterAsync(string baseline, params int[] oldMembers) =>
         OrdoServeCluster.StartAsync(3, prepare: cluster =>
             Array.ForEach(oldMembers, member => cluster.SetMemberExecutable(baseline, member))
@@ -144,36 +97,6 @@ public sealed class MixedVersionsTests
         {
             await loadTask;
         }
-    }
-
-    /// <summary>
-    /// Whichever member a client begins with, it is told which one to update, and none takes messages for a request for
-    /// ids.
-    /// </summary>
-    private static async Task AssertPublishUnavailableAsync(OrdoServeCluster cluster, int oldMember)
-    {
-        await Task.WhenAll(
-            cluster.MemberClients.Select(async member =>
-            {
-                using var client = CreateClient(TimeSpan.FromSeconds(3), member);
-                await Eventually.TrueAsync($"member {member.MemberId} says whom to update", async () =>
-                {
-                    // On a busy machine a call can end before it has an answer.
-                    var exception = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
-                        await client.GetTopic(TopicName).PublishAsync("hello")
-                    );
-                    return exception is OrdoUnavailableException
-                        && exception.Message.EndsWith(
-                            $"Member {oldMember} runs a version that knows no topics. Update it, then they can be used.",
-                            StringComparison.Ordinal
-                        );
-                });
-            })
-        );
-        Assert.Equal(
-            HttpStatusCode.NotFound,
-            (await cluster.GetMemberClient(oldMember).SendAsync(HttpMethod.Get, $"v1/sequences/{TopicName}")).StatusCode
-        );
     }
 
     /// <summary>
@@ -210,53 +133,6 @@ public sealed class MixedVersionsTests
                 .Distinct()
                 .Count() == 1;
     }
-
-    private static async Task AssertOlderVersionRejectsDirectoryAsync(
-        OrdoServeCluster cluster,
-        string baseline,
-        int member
-    )
-    {
-        await Eventually.TrueAsync("a snapshot with the level", () =>
-            Directory.GetFiles(cluster.GetDataDirectory(member), "snapshot-*").Length > 0
-        );
-        Assert.Equal(0, await cluster.GetMemberProcess(member).TerminateAndWaitAsync());
-        var before = HashFiles(cluster.GetDataDirectory(member));
-        cluster.SetMemberExecutable(baseline, member);
-        Assert.Contains(
-            "has format version 4; this program reads versions 2 to 3",
-            await GetStartupErrorAsync(),
-            StringComparison.Ordinal
-        );
-        Assert.Equal(before, HashFiles(cluster.GetDataDirectory(member)));
-
-        // As after a crash right behind the first message: the log alone ends it at the first command that it cannot
-        // read.
-        Array.ForEach(Directory.GetFiles(cluster.GetDataDirectory(member), "snapshot-*"), File.Delete);
-        Assert.Contains(
-            "is no valid command; the log is damaged or of a newer version.",
-            await GetStartupErrorAsync(),
-            StringComparison.Ordinal
-        );
-        cluster.SetMemberExecutable(Repository.OrdoExecutablePath, member);
-        cluster.StartMember(member);
-        await cluster.WaitUntilReadyAsync(member);
-
-        async Task<string> GetStartupErrorAsync()
-        {
-            var process = cluster.StartMember(member);
-            Assert.Equal(1, await process.WaitForExitAsync());
-            return process.ErrorLines[^1];
-        }
-    }
-
-    private static SortedDictionary<string, string> HashFiles(string folder) =>
-        new(
-            Directory
-                .GetFiles(folder)
-                .ToDictionary(file => file, file => Convert.ToHexString(SHA256.HashData(File.ReadAllBytes(file)))),
-            StringComparer.Ordinal
-        );
 
     private static OrdoClient CreateClient(TimeSpan timeout, params MemberHttpClient[] members) =>
         new(new OrdoClientOptions { Endpoints = [.. members.Select(member => member.ApiAddress)], Timeout = timeout });

@@ -13,12 +13,13 @@ public sealed class TopicCommandTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         await cluster.RunOrdoAndGetOutputAsync("topic", "create", "news");
-        await using var reader = StartOrdoCliProcess(cluster, "topic", "read", "news", "--follow");
-        await using var writer = StartOrdoCliProcess(cluster, "topic", "publish", "news");
+        var server = cluster.GetMemberClient(1).ApiAddress;
+        await using var reader = StartOrdoCliProcess(cluster, "topic", "read", "news", "--follow", "--server", server);
+        await using var writer = StartOrdoCliProcess(cluster, "topic", "publish", "news", "--server", server);
         await writer.WriteInputLineAsync("message 1");
         await reader.WaitForOutputLineAsync(line => line == "1\tmessage 1");
 
-        cluster.KillMember(1); // Both asked the first server, and it answered.
+        cluster.KillMember(1); // Both were told only about this member, and must find another one.
         for (var i = 2; i <= MessageCount; i++)
         {
             await writer.WriteInputLineAsync($"message {i}");
@@ -136,6 +137,22 @@ public sealed class TopicCommandTests
         (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "4")).AssertFailedWithOneErrorLine(
             1,
             "beyond the end"
+        );
+    }
+
+    [Fact]
+    public async Task Publish_checks_the_expected_offset()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        string[] publish = ["topic", "publish", "news", "--key", "k", "--expect-offset", "1"];
+        Assert.Equal(["1", "2"], (await cluster.RunOrdoWithInputAsync("a\nb", publish)).AssertSuccess());
+        Assert.Equal(["1", "2"], (await cluster.RunOrdoWithInputAsync("a\nb", publish)).AssertSuccess());
+        (
+            await cluster.RunOrdoAsync("topic", "publish", "news", "c", "--expect-offset", "2")
+        ).AssertFailedWithOneErrorLine(1, "offset");
+        Assert.Equal(
+            ["3"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "c", "--expect-offset", "3")
         );
     }
 

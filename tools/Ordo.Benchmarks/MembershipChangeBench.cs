@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Ordo.Cli.Api;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Commands;
 using Ordo.Cli.Local;
 using Ordo.Client;
@@ -20,7 +20,6 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private readonly TemporaryCluster _cluster;
     private readonly ApiServerAddress[] _apiAddresses;
-    private readonly ApiClient _adminApiClient;
     private readonly OrdoClient[] _loadClients;
     private readonly ConcurrentQueue<(long StartedAt, double LatencyMs, bool Failed)> _callRecords = new();
     private readonly TextTable _resultsTable = new("while", "seconds", "ids/s", "slowest ms", "failed", "MB/s");
@@ -30,7 +29,6 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     {
         _cluster = cluster;
         _apiAddresses = [.. cluster.Members.Select(member => new ApiServerAddress(member.Address, member.ApiPort))];
-        _adminApiClient = new ApiClient(_apiAddresses);
         _loadClients =
         [
             .. Enumerable
@@ -158,11 +156,10 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     private async Task WipeAndRejoinMemberAsync(ClusterFileMember member, CancellationToken stop)
     {
         Directory.Delete(_cluster.GetDataDirectory(member), recursive: true);
-        _adminApiClient.Send(
-            new ApiRequest("POST", "/v1/cluster/members") { Body = $$"""{"replace":{{member.Id}}}""" }
-        );
+        using var client = await ClientFactory.ConnectAsync(_apiAddresses);
+        await client.Admin.ReplaceMemberAsync(member.Id, stop);
         _cluster.StartMember(member);
-        while (FetchMemberRole(member) is "awaited")
+        while (await FetchMemberRoleAsync(member) is "awaited")
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -170,7 +167,7 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
 
     private async Task WaitUntilVoterAsync(ClusterFileMember member, CancellationToken stop)
     {
-        while (FetchMemberRole(member) is not ("follower" or "leader"))
+        while (await FetchMemberRoleAsync(member) is not ("follower" or "leader"))
         {
             await Task.Delay(PollInterval, stop);
         }
@@ -183,10 +180,9 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
         await _cluster.WaitUntilMemberReadyAsync(member, stop);
     }
 
-    private string FetchMemberRole(ClusterFileMember member) =>
-        ClusterCommand
-            .FetchMostCompleteStatus(_apiAddresses, TimeSpan.FromSeconds(5))
-            .GetArrayItems("members")
-            .First(row => row.GetPropertyDisplayText("id") == $"{member.Id}")
-            .GetPropertyDisplayText("role");
+    private async Task<string> FetchMemberRoleAsync(ClusterFileMember member)
+    {
+        var cluster = await ClusterCommand.FetchMostCompleteStatusAsync(_apiAddresses, TimeSpan.FromSeconds(5));
+        return cluster.Members.First(row => row.Id == member.Id).Role;
+    }
 }

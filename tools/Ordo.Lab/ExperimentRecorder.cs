@@ -201,10 +201,11 @@ internal sealed class ExperimentRecorder
     {
         var summary = command switch
         {
-            NextIdsCommand next when outcome == AttemptOutcome.Completed && result.Status == CommandStatus.Ok =>
-                result.FirstIdOrOffset == result.LastIdOrOffset
-                    ? $"{next.Name} {result.FirstIdOrOffset}"
-                    : $"{next.Name} {result.FirstIdOrOffset}–{result.LastIdOrOffset}",
+            NextIdsCommand next
+                when outcome == AttemptOutcome.Completed
+                    && result is { Status: CommandStatus.Ok, Payload: IssuedIds ids } => ids.FirstId == ids.LastId
+                ? $"{next.Name} {ids.FirstId}"
+                : $"{next.Name} {ids.FirstId}–{ids.LastId}",
             NextIdsCommand next => outcome == AttemptOutcome.Completed ? $"{next.Name}: refused" : next.Name,
             PublishCommand publish => $"{publish.TopicName}: a message",
             _ => null,

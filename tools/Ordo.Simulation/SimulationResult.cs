@@ -5,6 +5,9 @@ namespace Ordo.Simulation;
 /// <summary>How the run of one seed ended, and what happened in it.</summary>
 internal sealed class SimulationResult
 {
+    /// <summary>The checker name of a run that broke no invariant, but did too little to show anything.</summary>
+    public const string CoverageCheckerName = "MinimumCoverage";
+
     private SimulationResult(SimulationWorld world, ulong seed, InvariantViolationException? violation)
     {
         Seed = seed;
@@ -67,7 +70,7 @@ internal sealed class SimulationResult
         return isSufficient
             ? null
             : new InvariantViolationException(
-                "MinimumCoverage",
+                CoverageCheckerName,
                 $"{world.Counters.ClientOperations} operations, {faults.Values.Sum()} faults of {faults.Count} kinds"
             );
     }

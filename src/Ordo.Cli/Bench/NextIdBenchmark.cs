@@ -1,4 +1,3 @@
-using Ordo.Cli.Api;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Local;
 using Ordo.CommandLine;
@@ -59,7 +58,7 @@ internal static class NextIdBenchmark
         CancellationToken stop
     )
     {
-        FailFastOrdoClient.EnsureAnyServerIsListening(servers);
+        (await ClientFactory.ConnectAsync(servers)).Dispose(); // Fails quickly if no server listens.
         using var progress = new ProgressLine();
         var members = servers.Select(server => new BenchMember(server, null)).ToList();
         await using var load = new OrdoWorkload(members, idsPerRequest);

@@ -1,6 +1,6 @@
 using System.Globalization;
-using System.Text;
-using Ordo.Cli.Api;
+using System.Net.Http.Headers;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Local;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -40,7 +40,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
 
     private readonly OrdoClient[] _clients =
     [
-        .. members.Select(member => new OrdoClient(ClientCredentials.CreateOrdoClientOptions([member.ApiAddress.Url]))),
+        .. members.Select(member => ClientFactory.CreateWithSessions([member.ApiAddress])),
     ];
 
     private ISequence[] _sequenceHandlesByMember = [];
@@ -74,6 +74,12 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                 {
                     // When it is not among the members listed, the first of them stands in for it.
                     return Math.Max(0, Array.IndexOf(_memberIds, leader));
+                }
+
+                // A healthy backend without a leader serves all members alike.
+                if (infos.All(info => info is { LeaderId: null, Backend.IsHealthy: true }))
+                {
+                    return 0;
                 }
 
                 await Task.Delay(LeaderPollInterval, timeout.Token);
@@ -134,14 +140,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     /// <summary>What a member counts: name (with labels) → value.</summary>
     public static Dictionary<string, double> FetchMetrics(BenchMember member)
     {
-        var outcome = HttpExchange.Send(member.ApiAddress, new ApiRequest("GET", "/metrics"), MetricsTimeout);
-        if (outcome.Response is not { IsSuccess: true } response)
-        {
-            throw new CommandException($"{member.ApiAddress} gives no figures at /metrics: {outcome.ConnectionError}.");
-        }
-
         var metrics = new Dictionary<string, double>();
-        foreach (var line in Encoding.UTF8.GetString(response.Body.Span).Split('\n'))
+        foreach (var line in ScrapeMetrics(member.ApiAddress).Split('\n'))
         {
             if (
                 line is not ['#', ..]
@@ -188,4 +188,29 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
 
     private static async ValueTask<long> ValidateRangeAndGetFirstIdAsync(ValueTask<IdRange> request, int count) =>
         ValidateRangeAndGetFirstId(await request, count);
+
+    /// <summary>Scrapes the Prometheus endpoint. It exists only in HTTP, so the client cannot read it.</summary>
+    private static string ScrapeMetrics(ApiServerAddress server)
+    {
+        using var certificate = ClientFactory.LoadCertificate();
+        using var handler = new SocketsHttpHandler { UseProxy = false };
+        handler.SslOptions.ClientCertificates = certificate is null ? null : [certificate];
+        using var http = new HttpClient(handler) { Timeout = MetricsTimeout };
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"{server.Url}/metrics");
+        if (ClientFactory.Token is { Length: > 0 } token)
+        {
+            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        }
+
+        try
+        {
+            using var response = http.Send(request);
+            using var body = new StreamReader(response.EnsureSuccessStatusCode().Content.ReadAsStream());
+            return body.ReadToEnd();
+        }
+        catch (Exception failure) when (failure is HttpRequestException or OperationCanceledException)
+        {
+            throw new CommandException($"Cannot read the metrics at {server.Url}/metrics: {failure.Message}");
+        }
+    }
 }

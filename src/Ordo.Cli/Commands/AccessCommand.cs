@@ -1,19 +1,21 @@
 using System.CommandLine;
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
-using Ordo.Cli.Api;
+using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo access</c>: who may do what.</summary>
-internal static class AccessCommand
+/// <summary><c>ordo access</c>: manages users and their permissions.</summary>
+internal static partial class AccessCommand
 {
-    private static readonly string[] PermissionNames = ["read", "write", "admin"];
-
     public static CliCommand Create() =>
-        new("access", "Says who may do what. While there are no users, everybody may do everything.", "ordo access ls")
+        new(
+            "access",
+            "Manages users and permissions. While there are no users, every client may do everything.",
+            "ordo access ls"
+        )
         {
             CreateListCommand(),
             CreateGrantCommand(),
@@ -22,29 +24,34 @@ internal static class AccessCommand
 
     private static CliCommand CreateListCommand()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
-        var command = new CliCommand("ls", "Lists the users and their rights.", "ordo access ls") { servers, json };
-        command.SetAction(parsed =>
+        var command = new CliCommand("ls", "Lists the users and their permissions.", "ordo access ls")
         {
-            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/access"));
+            servers,
+            json,
+        };
+        command.SetAction(async parsed =>
+        {
+            using var client = await servers.ConnectAsync(parsed);
+            var users = await client.Admin.ListUsersAsync();
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(response.GetRawText());
+                JsonOutput.Print(new UserListJson([.. users.Select(ToJson)]), AccessJsonContext.Default.UserListJson);
                 return;
             }
 
-            var table = new TextTable(["user", .. PermissionNames, "token", "quota"]);
-            foreach (var user in response.GetArrayItems("users"))
+            var table = new TextTable("user", "read", "write", "admin", "token", "quota");
+            foreach (var user in users)
             {
-                table.AddRow([
-                    user.GetPropertyDisplayText("name"),
-                    .. PermissionNames.Select(permission =>
-                        string.Join(' ', user.GetArrayItems(permission).Select(prefix => $"{prefix}*"))
-                    ),
-                    user.GetPropertyDisplayText("hasToken") == "True" ? "yes" : "no",
-                    $"{user.GetPropertyDisplayText("quotaPercent")}%",
-                ]);
+                table.AddRow(
+                    user.Name,
+                    FormatPrefixes(user.Permissions.Read),
+                    FormatPrefixes(user.Permissions.Write),
+                    FormatPrefixes(user.Permissions.Admin),
+                    user.HasToken ? "yes" : "no",
+                    $"{user.QuotaPercent}%"
+                );
             }
 
             table.WriteToConsole();
@@ -54,33 +61,31 @@ internal static class AccessCommand
 
     private static CliCommand CreateGrantCommand()
     {
-        var servers = ServerOption.Create();
-        var name = NameArgument.ForUser("The user; whoever shows a certificate with this name is it, too.");
-        var permissionOptions = PermissionNames
-            .Select(permission => new Option<string[]>($"--{permission}")
-            {
-                Description = permission switch
-                {
-                    "read" => "Look at sequences and topics whose names begin so; '' for all.",
-                    "write" => "Also take ids and publish.",
-                    _ => "Also create, change and remove; on all also change members and users.",
-                },
-                HelpName = "PREFIX",
-            })
-            .ToArray();
+        var servers = new ServerOption();
+        var name = NameArgument.ForUser("The user. A client certificate with this name also identifies the user.");
+        var read = CreatePrefixOption(
+            "--read",
+            "Allow reading the sequences and topics with this prefix. Use '' for all."
+        );
+        var write = CreatePrefixOption("--write", "Also allow requesting IDs and publishing.");
+        var admin = CreatePrefixOption(
+            "--admin",
+            "Also allow changing and removing them. With '', also allow managing members and users."
+        );
         var keepToken = new Option<bool>("--keep-token")
         {
-            Description = "Change the rights only; else the user gets a new token, which is printed once.",
+            Description = "Change only the permissions. By default, the user gets a new token, which is printed once.",
         };
         var quota = CliOptions.IntegerOption(
             "--quota",
-            "The percentage of each cluster quota that the user may use. Without it, the share stays as it is: at first 25, or 100 for a cluster admin.",
+            "The percentage of each cluster quota that the user may use. By default, the share does not change. "
+                + "It is initially 25, or 100 for a cluster admin.",
             1,
             100
         );
         var command = new CliCommand(
             "grant",
-            "Gives a user rights instead of those it had, and a token.",
+            "Creates a user or replaces the user's permissions, and prints a new token.",
             "ordo access grant boss --admin ''",
             "ordo access grant shop --write shop. --read ''"
         )
@@ -89,53 +94,46 @@ internal static class AccessCommand
             keepToken,
             quota,
             servers,
+            read,
+            write,
+            admin,
         };
-        foreach (var permission in permissionOptions)
+        command.SetAction(async parsed =>
         {
-            command.Add(permission);
-        }
-
-        command.SetAction(parsed =>
-        {
-            if (permissionOptions.All(permission => parsed.GetValue(permission) is null or []))
+            var permissions = new UserPermissions
+            {
+                Read = parsed.GetValue(read) ?? [],
+                Write = parsed.GetValue(write) ?? [],
+                Admin = parsed.GetValue(admin) ?? [],
+            };
+            if (permissions is { Read: [], Write: [], Admin: [] })
             {
                 throw new CommandException(
-                    "No permission was given. List all that the user should have with --read, --write or --admin, because they replace the current ones.",
+                    "No permission was given. List all that the user should have with --read, --write or --admin, "
+                        + "because they replace the current ones.",
                     CommandException.UsageExitCode
                 );
             }
 
-            var token = parsed.GetValue(keepToken)
-                ? null
-                : $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20))}";
-            var body = PermissionNames
-                .Zip(permissionOptions)
-                .ToDictionary(
-                    permission => permission.First,
-                    permission => (object)(parsed.GetValue(permission.Second) ?? [])
-                );
-            if (token is not null)
+            var user = parsed.GetRequiredValue(name);
+            var token = parsed.GetValue(keepToken) ? null : OrdoAdmin.GenerateToken();
+            using var client = await servers.ConnectAsync(parsed);
+            try
             {
-                body["tokenSha256"] = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+                await client.Admin.GrantAsync(user, permissions, token, (int?)parsed.GetValue(quota));
+            }
+            catch (OrdoOutcomeUnknownException) when (token is not null)
+            {
+                // If the grant took effect, the old token is gone. Losing this one could lock out the only admin.
+                StandardError.WriteLine($"If the change took effect, this is the token of {user}:");
+                Console.Out.WriteLine(token);
+                throw;
             }
 
-            if (parsed.GetValue(quota) is > 0 and var percent)
-            {
-                body["quotaPercent"] = percent;
-            }
-
-            parsed
-                .CreateApiClient(servers)
-                .Send(
-                    new ApiRequest("PUT", $"/v1/access/{parsed.GetRequiredValue(name)}")
-                    {
-                        Body = JsonSerializer.Serialize(body),
-                    }
-                );
             if (token is not null)
             {
                 StandardError.WriteLine(
-                    $"the token of {parsed.GetRequiredValue(name)}, shown this once; give it as ORDO_TOKEN, or Ordo:Token in a program:"
+                    $"The token of {user} is shown only once. Set it as ORDO_TOKEN, or as Ordo:Token in an application:"
                 );
                 Console.Out.WriteLine(token);
             }
@@ -145,20 +143,47 @@ internal static class AccessCommand
 
     private static CliCommand CreateRevokeCommand()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var name = NameArgument.ForUser("The user.");
-        var command = new CliCommand("revoke", "Takes all rights from a user.", "ordo access revoke shop")
+        var command = new CliCommand("revoke", "Removes a user.", "ordo access revoke shop") { name, servers };
+        command.SetAction(async parsed =>
         {
-            name,
-            servers,
-        };
-        command.SetAction(parsed =>
-        {
-            parsed
-                .CreateApiClient(servers)
-                .Send(new ApiRequest("DELETE", $"/v1/access/{parsed.GetRequiredValue(name)}"));
-            Console.Out.WriteLine($"{parsed.GetRequiredValue(name)} has no rights any more");
+            var user = parsed.GetRequiredValue(name);
+            using var client = await servers.ConnectAsync(parsed);
+            await client.Admin.RevokeAsync(user);
+            Console.Out.WriteLine($"{user} has no rights any more");
         });
         return command;
     }
+
+    private static Option<string[]> CreatePrefixOption(string name, string description) =>
+        new(name) { Description = description, HelpName = "PREFIX" };
+
+    private static string FormatPrefixes(IEnumerable<string> prefixes) =>
+        string.Join(' ', prefixes.Select(prefix => $"{prefix}*"));
+
+    private static UserJson ToJson(UserInfo user) =>
+        new(
+            user.Name,
+            user.HasToken,
+            user.Permissions.Read,
+            user.Permissions.Write,
+            user.Permissions.Admin,
+            user.QuotaPercent
+        );
+
+    private sealed record UserListJson(IReadOnlyList<UserJson> Users);
+
+    private sealed record UserJson(
+        string Name,
+        bool HasToken,
+        IReadOnlyList<string> Read,
+        IReadOnlyList<string> Write,
+        IReadOnlyList<string> Admin,
+        int QuotaPercent
+    );
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(UserListJson))]
+    private sealed partial class AccessJsonContext : JsonSerializerContext;
 }

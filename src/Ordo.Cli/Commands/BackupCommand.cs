@@ -1,15 +1,15 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Globalization;
-using Ordo.Cli.Api;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Replication;
 using Ordo.Storage;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>
-/// <c>ordo backup FILE|DIR</c>: all that the cluster holds, from any member, while it serves; once, or again and again.
-/// </summary>
+/// <summary><c>ordo backup FILE|DIR</c>: backs up a running cluster, once or periodically.</summary>
 internal static class BackupCommand
 {
     private const string StandardOutputArgument = "-";
@@ -17,7 +17,7 @@ internal static class BackupCommand
     private const string FileNameSuffix = ".backup";
     private const string FileNameTimeFormat = "yyyyMMdd'T'HHmmss'Z'";
 
-    /// <summary>How soon a backup of a schedule is tried again that could not be taken.</summary>
+    /// <summary>How soon a periodic backup is retried after a failure.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(1);
 
     public static CliCommand Create()
@@ -25,23 +25,24 @@ internal static class BackupCommand
         var path = new Argument<string>("path")
         {
             Description =
-                "A file, which takes the place of the one before once it is whole; a directory, where each backup is named by its time; or - for standard output.",
+                "A file, which is replaced once the backup is complete; a directory, in which each backup is named "
+                + "after its time; or - for standard output.",
             HelpName = "FILE|DIR",
             CustomParser = CliOptions.CreateValidatingParser(static text =>
                 text is { Length: > 0 } ? null : "FILE|DIR is empty"
             ),
         };
-        var every = DurationOption.ForBackupInterval("Goes on, and takes one so often.");
+        var every = DurationOption.ForBackupInterval("Keep running and take a backup at this interval.");
         var keep = CliOptions.IntegerOption(
             "--keep",
-            "How many stay in the directory; older ones are removed once a new one is whole.",
+            "The number of backups to keep in the directory. Older ones are removed once a new one is complete.",
             1,
             100_000
         );
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var command = new CliCommand(
             "backup",
-            "Writes all that the cluster holds to a file, while it serves.",
+            "Writes a backup of the running cluster to a file.",
             "ordo backup ordo.backup",
             "ordo backup /var/backups/ordo/ --every 1d --keep 14",
             "ordo backup - | ssh vault 'cat > ordo.backup'"
@@ -74,7 +75,7 @@ internal static class BackupCommand
                 using var stop = new ShutdownSignals();
                 try
                 {
-                    var job = new BackupOptions(parsed.GetServers(servers), destination, isDirectory, keepCount);
+                    var job = new BackupOptions(servers.GetServers(parsed), destination, isDirectory, keepCount);
                     await (
                         interval is { } ms
                             ? BackUpPeriodicallyAsync(job, TimeSpan.FromMilliseconds(ms), stop.ShutdownToken)
@@ -149,20 +150,32 @@ internal static class BackupCommand
                 );
             }
         }
-        catch (Exception failure)
-            when (failure is IOException or UnauthorizedAccessException or InvalidDataException or TimeoutException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new CommandException($"No backup was written to '{file}': {failure.Message}");
         }
     }
 
-    private static Task<string?> DownloadAsync(
+    private static async Task DownloadAsync(
         IReadOnlyList<ApiServerAddress> servers,
         Stream output,
         CancellationToken stop
-    ) => Downloader.DownloadAsync(servers, "a backup", "/v1/cluster/backup", mediaType: null, output, stop);
+    )
+    {
+        try
+        {
+            using var client = ClientFactory.CreateForCommand(servers);
+            await ClientFactory.ConnectAsync(client, servers, stop);
+            using var progress = new DownloadProgress();
+            await client.Admin.BackupAsync(output, progress, stop);
+        }
+        catch (OrdoException failure)
+        {
+            throw new CommandException($"No member gave a backup. {ClientErrors.GetMessage(failure)}");
+        }
+    }
 
-    /// <summary>What people have named themselves is theirs.</summary>
+    /// <summary>Only files that this command has named may be removed.</summary>
     private static bool IsGeneratedFileName(string path) =>
         Path.GetFileName(path) is var name
         && name.StartsWith(FileNamePrefix, StringComparison.Ordinal)
@@ -175,7 +188,7 @@ internal static class BackupCommand
             out _
         );
 
-    /// <summary>The file gets its name once it is whole, checked and on the disk.</summary>
+    /// <summary>The file gets its name only once it is complete, verified and durable.</summary>
     private static async Task WriteBackupFileAsync(
         IReadOnlyList<ApiServerAddress> servers,
         string file,
@@ -184,7 +197,7 @@ internal static class BackupCommand
     {
         var partial = file + ".partial";
         OwnerOnlyFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
-        await using var output = OwnerOnlyFiles.CreateFile(partial, overwrite: true); // Nobody else can write it meanwhile.
+        await using var output = OwnerOnlyFiles.CreateFile(partial, overwrite: true);
         try
         {
             await DownloadAsync(servers, output, stop);
@@ -198,5 +211,24 @@ internal static class BackupCommand
             File.Delete(partial);
             throw;
         }
+    }
+
+    private sealed class DownloadProgress : IProgress<long>, IDisposable
+    {
+        private static readonly TimeSpan Interval = TimeSpan.FromSeconds(0.5);
+
+        private readonly ProgressLine _line = new();
+        private long _lastShownAt = Stopwatch.GetTimestamp();
+
+        public void Report(long value)
+        {
+            if (Stopwatch.GetElapsedTime(_lastShownAt) > Interval)
+            {
+                _lastShownAt = Stopwatch.GetTimestamp();
+                _line.Show($"{value / 1_000_000} MB");
+            }
+        }
+
+        public void Dispose() => _line.Dispose();
     }
 }

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
-using Ordo.Cli.Api;
 using Ordo.Cli.Bench;
+using Ordo.Cli.Clients;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
@@ -109,7 +109,7 @@ internal static class BenchCommand
             1,
             SequenceRules.MaxIdsPerCommand
         );
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         servers.Description =
             "Measure the cluster with these API ports, and start none: host:port[,host:port or port].";
         var command = new CliCommand(

@@ -1,29 +1,29 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json;
-using Ordo.Cli.Api;
+using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>
-/// <c>ordo cluster</c>: the members, as seen by the server that misses the fewest, and who leads them.
-/// </summary>
-internal static class ClusterCommand
+/// <summary><c>ordo cluster</c>: shows the status of the cluster, and changes its members and its leader.</summary>
+internal static partial class ClusterCommand
 {
-    /// <summary>
-    /// How long a leader may be missing before that is shown: several usual elections, or the start of a member.
-    /// </summary>
+    /// <summary>How long to wait before reporting that there is no leader. It covers several elections.</summary>
     private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(2);
-
     private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How long one unresponsive member can delay the status.</summary>
+    private static readonly TimeSpan MemberTimeout = TimeSpan.FromSeconds(5);
 
     public static CliCommand Create()
     {
         var command = new CliCommand(
             "cluster",
-            "Tells about the cluster, and changes who takes part and who leads.",
+            "Shows the status of the cluster, and changes its members and its leader.",
             "ordo cluster status",
             "ordo cluster replace 2"
         )
@@ -41,13 +41,86 @@ internal static class ClusterCommand
         return command;
     }
 
+    /// <summary>Returns the status from the member that knows the most, and waits briefly for an election.</summary>
+    /// <remarks>
+    /// A member that has just started or has just lost its leader can consider healthy members unreachable. So the
+    /// members are asked in turn, until one of them reaches a quorum and all other members.
+    /// </remarks>
+    /// <param name="members">Each function asks one member.</param>
+    /// <param name="timeout">How long to keep asking while no member reaches a quorum.</param>
+    /// <exception cref="OrdoUnavailableException">No member answered.</exception>
+    internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
+        IReadOnlyList<Func<Task<ClusterInfo>>> members,
+        TimeSpan timeout
+    )
+    {
+        var startedAt = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var statuses = new List<ClusterInfo>();
+            OrdoUnavailableException? lastFailure = null;
+            foreach (var describe in members)
+            {
+                try
+                {
+                    statuses.Add(await describe());
+                    if (CountUnknowns(statuses[^1]) == 0)
+                    {
+                        break;
+                    }
+                }
+                catch (OrdoUnavailableException failure)
+                {
+                    lastFailure = failure;
+                }
+            }
+
+            var best = statuses.MinBy(CountUnknowns) ?? throw lastFailure!;
+            if (ReachesQuorum(best) || Stopwatch.GetElapsedTime(startedAt) >= timeout)
+            {
+                return best;
+            }
+
+            await Task.Delay(LeaderPollInterval);
+        }
+    }
+
+    /// <summary>Returns the most complete status among these servers, with one client for each.</summary>
+    internal static async Task<ClusterInfo> FetchMostCompleteStatusAsync(
+        IReadOnlyList<ApiServerAddress> servers,
+        TimeSpan timeout
+    )
+    {
+        // This fails with one error for all servers if none of them listens.
+        (await ClientFactory.ConnectAsync(servers)).Dispose();
+        return await FetchMostCompleteStatusAsync(
+            [.. servers.Select<ApiServerAddress, Func<Task<ClusterInfo>>>(server => () => DescribeAsync(server))],
+            timeout
+        );
+    }
+
+    private static async Task<ClusterInfo> DescribeAsync(ApiServerAddress server)
+    {
+        using var client = ClientFactory.CreateForCommand([server]);
+        using var timeout = new CancellationTokenSource(MemberTimeout);
+        try
+        {
+            await client.ConnectAsync(retryFor: TimeSpan.Zero, timeout.Token);
+            return await client.DescribeClusterAsync(timeout.Token);
+        }
+        catch (OperationCanceledException failure)
+        {
+            throw new OrdoUnavailableException($"{server} did not answer in time.", failure);
+        }
+    }
+
     private static CliCommand CreateStatusCommand()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "status",
-            "Shows the members, their roles and how far each is.",
+            "Shows the members, their roles and their progress.",
             "ordo cluster status",
             "ordo cluster status --json --server 127.0.0.1:7420"
         )
@@ -55,12 +128,12 @@ internal static class ClusterCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var cluster = FetchMostCompleteStatus(parsed.GetServers(servers), LeaderWaitTimeout);
+            var cluster = await FetchMostCompleteStatusAsync(servers.GetServers(parsed), LeaderWaitTimeout);
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(cluster.GetRawText());
+                JsonOutput.Print(ToJson(cluster), ClusterJsonContext.Default.ClusterJson);
             }
             else
             {
@@ -72,17 +145,17 @@ internal static class ClusterCommand
 
     private static CliCommand CreateTransferLeaderCommand()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var member = CliOptions.IntegerArgument(
             "ID",
-            "Who is to lead; whoever suits best when it is not given.",
+            "The new leader. By default, the current leader chooses one.",
             1,
             ClusterFile.MaxMembers
         );
         member.Arity = ArgumentArity.ZeroOrOne;
         var command = new CliCommand(
             "transfer-leader",
-            "Has another member lead, before you stop the leader for example.",
+            "Makes another member the leader, for example before you stop the current one.",
             "ordo cluster transfer-leader",
             "ordo cluster transfer-leader 2"
         )
@@ -90,99 +163,91 @@ internal static class ClusterCommand
             member,
             servers,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var targetId = parsed.GetValue(member);
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(
-                    new ApiRequest("POST", "/v1/cluster/transfer-leader")
-                    {
-                        Body = targetId == 0 ? "{}" : $$"""{"to":{{targetId}}}""",
-                    }
-                );
-            Console.Out.WriteLine($"member {response.GetPropertyDisplayText("leader")} leads");
+            var target = (int)parsed.GetValue(member);
+            using var client = await servers.ConnectAsync(parsed);
+            var leader = await client.Admin.TransferLeaderAsync(target == 0 ? null : target);
+            Console.Out.WriteLine($"member {leader} leads");
         });
         return command;
     }
 
-    /// <summary>
-    /// Asks the servers in turn until one knows a leader and misses nobody; after a round, who knows most is believed.
-    /// </summary>
-    /// <remarks>
-    /// A member that has just started, or lost its leader a moment ago, may take sound ones for unreachable.
-    /// </remarks>
-    internal static JsonElement FetchMostCompleteStatus(IReadOnlyList<ApiServerAddress> servers, TimeSpan timeout)
+    private static bool ReachesQuorum(ClusterInfo cluster) =>
+        cluster.LeaderId is not null || cluster.Backend is { IsHealthy: true };
+
+    /// <summary>Counts the members that a status is unsure about. A missing quorum outweighs all of them.</summary>
+    private static int CountUnknowns(ClusterInfo cluster) =>
+        cluster.Members.Count(member => member.Role is "unreachable" or "joining")
+        + (ReachesQuorum(cluster) ? 0 : 1 + cluster.Members.Count);
+
+    private static string DescribeLeaderAndBackend(ClusterInfo cluster)
     {
-        var startedAt = Stopwatch.GetTimestamp();
-        while (true)
+        var leadership = cluster.LeaderId is { } leader
+            ? $"leader: member {leader}, term {cluster.Term}"
+            : "no leader is known";
+        if (cluster.Backend is not { } backend)
         {
-            var statuses = new List<JsonElement>();
-            for (
-                var first = 0;
-                first < servers.Count && !(statuses.Count > 0 && ScoreStatusIncompleteness(statuses[^1]) == 0);
-                first++
-            )
-            {
-                statuses.Add(
-                    new ApiClient([.. servers.Skip(first), .. servers.Take(first)]).Send(
-                        new ApiRequest("GET", "/v1/cluster")
-                    )
-                );
-            }
-
-            var best = statuses.MinBy(ScoreStatusIncompleteness);
-            if (HasLeader(best) || Stopwatch.GetElapsedTime(startedAt) >= timeout)
-            {
-                return best;
-            }
-
-            Thread.Sleep(LeaderPollInterval);
+            return leadership;
         }
+
+        var health = backend.IsHealthy ? "healthy" : $"unhealthy: {backend.Detail}";
+        return backend.Endpoints.Count > 0
+            ? $"backend: {backend.Name} at {string.Join(", ", backend.Endpoints)}, {health}"
+            : $"{leadership}; backend: {backend.Name}, {health}";
     }
 
-    private static bool HasLeader(JsonElement cluster) => cluster.GetPropertyDisplayText("leader") != "-";
-
-    /// <summary>
-    /// How much a member misses: others that it does not hear of, and more than all of them the leader.
-    /// </summary>
-    private static int ScoreStatusIncompleteness(JsonElement cluster) =>
-        cluster
-            .GetArrayItems("members")
-            .Count(member => member.GetPropertyDisplayText("role") is "unreachable" or "joining")
-        + (HasLeader(cluster) ? 0 : 1 + cluster.GetArrayItems("members").Count());
-
-    private static void PrintStatus(JsonElement cluster)
+    private static void PrintStatus(ClusterInfo cluster)
     {
-        var leader = cluster.GetPropertyDisplayText("leader");
-        Console.Out.WriteLine(
-            leader == "-" ? "no leader is known"
-            : cluster.GetArrayItems("members").All(member => member.GetPropertyDisplayText("id") != leader)
-                ? "the order comes from etcd"
-            : $"leader: member {leader}, term {cluster.GetPropertyDisplayText("term")}"
-        );
-        var maxApplied = cluster.GetArrayItems("members").Max(member => member.GetProperty("applied").GetInt64());
+        Console.Out.WriteLine(DescribeLeaderAndBackend(cluster));
+        var maxApplied = cluster.Members.Select(member => member.AppliedIndex).DefaultIfEmpty().Max();
         var table = new TextTable("member", "role", "voter", "applied", "behind", "version", "address");
-        foreach (var member in cluster.GetArrayItems("members"))
+        foreach (var member in cluster.Members)
         {
-            var voter = member.GetPropertyDisplayText("voter") == "True" ? "yes" : "no";
             table.AddRow(
-                member.GetPropertyDisplayText("id"),
-                member.GetPropertyDisplayText("role"),
-                voter,
-                member.GetPropertyDisplayText("applied"),
-                $"{maxApplied - member.GetProperty("applied").GetInt64()}",
-                ShortenVersion(member.GetPropertyDisplayText("version")),
-                member.GetPropertyDisplayText("address")
+                $"{member.Id}",
+                member.Role,
+                member.IsVoter ? "yes" : "no",
+                $"{member.AppliedIndex}",
+                $"{maxApplied - member.AppliedIndex}",
+                ShortenVersion(member.Version),
+                member.Address
             );
         }
 
         table.WriteToConsole();
     }
 
-    /// <summary>A version with the beginning of its commit, as people name it. Members of before say none.</summary>
+    /// <summary>Abbreviates the commit hash in a version such as <c>1.0.0+0123456789abcdef</c>.</summary>
     private static string ShortenVersion(string version) =>
-        version.Split('+') is [var number, { Length: > 7 } commit] ? $"{number}+{commit[..7]}"
-        : version.Length == 0 ? "-"
-        : version;
+        version.Split('+') switch
+        {
+            [var number, { Length: > 7 } commit] => $"{number}+{commit[..7]}",
+            [""] => "-",
+            _ => version,
+        };
+
+    private static ClusterJson ToJson(ClusterInfo cluster) =>
+        new(
+            cluster.LeaderId,
+            cluster.Term,
+            [.. cluster.Members.Select(ToJson)],
+            cluster.Backend is { } backend ? ToJson(backend) : null
+        );
+
+    private static BackendJson ToJson(ClusterBackend backend) =>
+        new(backend.Name, backend.Endpoints, backend.IsHealthy, backend.Detail);
+
+    private static MemberJson ToJson(ClusterMember member) =>
+        new(member.Id, member.Role, member.IsVoter, member.AppliedIndex, member.Address, member.Version);
+
+    private sealed record ClusterJson(int? Leader, long Term, IReadOnlyList<MemberJson> Members, BackendJson? Backend);
+
+    private sealed record BackendJson(string Name, IReadOnlyList<string> Endpoints, bool Healthy, string Detail);
+
+    private sealed record MemberJson(int Id, string Role, bool Voter, long Applied, string Address, string Version);
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(ClusterJson))]
+    private sealed partial class ClusterJsonContext : JsonSerializerContext;
 }

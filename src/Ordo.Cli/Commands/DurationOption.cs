@@ -32,6 +32,9 @@ internal static class DurationOption
     public static Option<long?> ForBackupInterval(string description) =>
         Create("--every", description, "1 second to 30 days", ms => ms is >= 1000 and <= 30 * 86_400_000L);
 
+    public static TimeSpan? ToTimeSpan(long? milliseconds) =>
+        milliseconds is { } value ? TimeSpan.FromMilliseconds(value) : null;
+
     private static Option<long?> Create(
         string name,
         string description,

@@ -1,13 +1,11 @@
 using System.CommandLine;
-using Ordo.Cli.Api;
 using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>
-/// <c>ordo client</c>: asks for one id at a time, as typed. It works in a terminal and with piped input.
-/// </summary>
+/// <summary><c>ordo client</c>: requests one ID for each line that says "get", from a terminal or a pipe.</summary>
 internal static class InteractiveClientCommand
 {
     private const string Prompt = "Type 'get' to trigger get_id() or 'quit' to exit: ";
@@ -16,16 +14,17 @@ internal static class InteractiveClientCommand
     {
         var sequence = new Option<string>("--sequence")
         {
-            Description = "The sequence that the ids come from.",
+            Description = "The sequence that issues the IDs.",
             HelpName = "NAME",
             CustomParser = CliOptions.CreateValidatingParser(NameArgument.ValidateSequenceName),
             DefaultValueFactory = _ => "default",
         };
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "client",
-            "Asks for one id at a time, as typed: 'get' or 'quit'. Each sends a key of its own, so that it counts once although it is sent again when an answer is lost.",
+            "Requests one ID each time you type 'get', until you type 'quit'. "
+                + "Each request has its own idempotency key, so a retry does not issue a second ID.",
             "ordo client",
             "printf 'get\\nget\\nquit\\n' | ordo client --sequence tickets"
         )
@@ -35,54 +34,46 @@ internal static class InteractiveClientCommand
             json,
         };
         command.SetAction(parsed =>
-            RunAsync(
-                parsed.GetServers(servers),
-                parsed.GetRequiredValue(sequence),
-                parsed.GetValue(json),
-                StandardInput.Reader,
-                Console.Out
-            )
+            RunAsync(servers.GetServers(parsed), parsed.GetRequiredValue(sequence), parsed.GetValue(json))
         );
         return command;
     }
 
-    private static async Task<int> RunAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        string sequence,
-        bool json,
-        TextReader input,
-        TextWriter output
-    )
+    private static async Task<int> RunAsync(IReadOnlyList<ApiServerAddress> servers, string sequence, bool json)
     {
-        await using var client = new FailFastOrdoClient(servers);
-        var failed = false;
+        using var client = ClientFactory.CreateForCommand(servers);
+        var exitCode = 0;
         while (true)
         {
-            (json ? Console.Error : output).Write(Prompt);
-            if (input.ReadLine() is not { } line || line.Trim() == "quit")
+            (json ? Console.Error : Console.Out).Write(Prompt);
+            var line = StandardInput.Reader.ReadLine()?.Trim();
+            if (line is null or "quit")
             {
-                break;
+                return exitCode;
             }
 
-            if (line.Trim() != "get")
+            if (line != "get")
             {
                 continue;
             }
 
+            // A failure does not end the command, because the user may try again.
+            var key = ClientErrors.NewIdempotencyKey();
             try
             {
-                var key = ApiRequest.NewIdempotencyKey();
-                var issued = new IssuedIds(sequence, await client.NextAsync(sequence, count: 1, key), key);
-                output.WriteLine(json ? issued.ToJson() : $"Received id: {issued.Ids.First}");
+                await ClientFactory.ConnectAsync(client, servers);
+                var issued = new IssuedIds(sequence, await client.GetSequence(sequence).NextAsync(count: 1, key), key);
+                Console.Out.WriteLine(json ? issued.ToJson() : $"Received id: {issued.Ids.First}");
             }
-            catch (CommandException failure)
+            catch (OrdoException failure)
             {
-                // The user is still there and may ask again.
-                StandardError.WriteLine(failure.Message);
-                failed = true;
+                StandardError.WriteLine(
+                    failure is OrdoOutcomeUnknownException unknown
+                        ? ClientErrors.WithGeneratedKey(unknown, key).Message
+                        : ClientErrors.GetMessage(failure)
+                );
+                exitCode = CommandException.FailureExitCode;
             }
         }
-
-        return failed ? CommandException.FailureExitCode : 0;
     }
 }

@@ -1,43 +1,50 @@
 using System.CommandLine;
 using System.Diagnostics;
-using System.Text.Json;
-using Ordo.Cli.Api;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>The verbs of <c>ordo cluster</c> by which members come and go.</summary>
+/// <summary>The subcommands of <c>ordo cluster</c> that add, promote, remove and replace members.</summary>
 internal static class MembershipCommands
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxWaitForMemberToConnect = TimeSpan.FromSeconds(1.5); // For a member that runs already: it greets twice a second.
 
-    private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(15); // For the start of a member, and a look at a large log.
+    /// <summary>A running replacement connects within this time, since it tries twice a second.</summary>
+    private static readonly TimeSpan MaxWaitForMemberToConnect = TimeSpan.FromSeconds(1.5);
+
+    /// <summary>Long enough for a member to start and read a large log.</summary>
+    private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(15);
 
     public static IEnumerable<CliCommand> Create() =>
         [
-            CreateAddMemberCommand(),
-            CreatePromoteRemoveOrReplaceCommand("promote"),
-            CreatePromoteRemoveOrReplaceCommand("remove"),
-            CreatePromoteRemoveOrReplaceCommand("replace"),
+            CreateAddCommand(),
+            CreateMemberCommand("promote", "Makes a learner a voter.", PromoteAsync),
+            CreateMemberCommand("remove", "Removes a member permanently.", RemoveAsync),
+            CreateMemberCommand(
+                "replace",
+                "Lets a member that has lost its disk rejoin. Run this, and start the member with an empty directory.",
+                ReplaceAsync
+            ),
         ];
 
-    private static CliCommand CreateAddMemberCommand()
+    private static CliCommand CreateAddCommand()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var address = CliOptions.AddressArgument(
             "address",
-            "Where the others reach the new member: the address of its peer port. Start it first."
+            "The address of the new member's peer port. Start the member first."
         );
         var learner = new Option<bool>("--learner")
         {
-            Description = "It never votes: it has everything, answers reads, and slows nobody down.",
+            Description = "Add it as a learner, which replicates the log and serves requests but does not vote.",
         };
         var command = new CliCommand(
             "add",
-            "Has a new member join, and waits until it votes.",
+            "Adds a member, and waits until it votes.",
             "ordo cluster add 10.0.0.4:7442",
             "ordo cluster add 10.0.0.5:7452 --learner"
         )
@@ -46,100 +53,96 @@ internal static class MembershipCommands
             learner,
             servers,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var isLearner = parsed.GetValue(learner);
-            var body = JsonSerializer.Serialize(
-                new { add = $"{parsed.GetRequiredValue(address)}", learner = isLearner }
-            );
-            var client = parsed.CreateApiClient(servers);
-            WaitForMemberToReachNewRole(client, ChangeMembership(client, body));
+            using var client = await servers.ConnectAsync(parsed);
+            var id = await client.Admin.AddMemberAsync($"{parsed.GetRequiredValue(address)}", parsed.GetValue(learner));
+            await WaitForNewRoleAsync(client, id);
         });
         return command;
     }
 
-    private static CliCommand CreatePromoteRemoveOrReplaceCommand(string name)
+    private static CliCommand CreateMemberCommand(string name, string description, Func<OrdoClient, int, Task> change)
     {
-        var servers = ServerOption.Create();
-        var member = CliOptions.IntegerArgument("ID", "The member's number.", 1, ClusterFile.MaxMembers);
-        var description = name switch
-        {
-            "promote" => "Gives a learner a vote.",
-            "remove" => "Goes on without a member, for good.",
-            _ => "Brings a member back whose disk is lost: run it, and start the member with an empty directory.",
-        };
+        var servers = new ServerOption();
+        var member = CliOptions.IntegerArgument("ID", "The ID of the member.", 1, ClusterFile.MaxMembers);
         var command = new CliCommand(name, description, $"ordo cluster {name} 2") { member, servers };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var client = parsed.CreateApiClient(servers);
-            var memberId = ChangeMembership(client, $$"""{"{{name}}":{{parsed.GetRequiredValue(member)}}}""");
-            if (name == "remove")
-            {
-                Console.Out.WriteLine(
-                    $"member {memberId} was removed; its data stays where it is, and is of no use to the cluster any more"
-                );
-            }
-            else
-            {
-                WaitForMemberToReachNewRole(client, memberId);
-            }
+            using var client = await servers.ConnectAsync(parsed);
+            await change(client, (int)parsed.GetRequiredValue(member));
         });
         return command;
     }
 
-    private static string ChangeMembership(ApiClient client, string body) =>
-        client.Send(new ApiRequest("POST", "/v1/cluster/members") { Body = body }).GetPropertyDisplayText("member");
+    private static async Task PromoteAsync(OrdoClient client, int id)
+    {
+        await client.Admin.PromoteMemberAsync(id);
+        await WaitForNewRoleAsync(client, id);
+    }
+
+    private static async Task RemoveAsync(OrdoClient client, int id)
+    {
+        await client.Admin.RemoveMemberAsync(id);
+        Console.Out.WriteLine(
+            $"member {id} was removed; its data stays where it is, and is of no use to the cluster any more"
+        );
+    }
+
+    private static async Task ReplaceAsync(OrdoClient client, int id)
+    {
+        await client.Admin.ReplaceMemberAsync(id);
+        await WaitForNewRoleAsync(client, id);
+    }
 
     /// <summary>Reports the progress of a member until it has reached its new role.</summary>
     /// <param name="client">
-    /// The client that made the change. It keeps asking the server that accepted the change, because another server may
-    /// not have applied it yet and would report the old role.
+    /// The client that made the change. It is still connected to the leader. Another member may not have applied the
+    /// change yet, and would report the old role.
     /// </param>
-    /// <param name="member">The ID of the member.</param>
-    private static void WaitForMemberToReachNewRole(ApiClient client, string member)
+    /// <param name="id">The ID of the member.</param>
+    private static async Task WaitForNewRoleAsync(OrdoClient client, int id)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var (lastReportedAt, lastReachableAt) = (startedAt, startedAt);
         while (true)
         {
-            var cluster = client.Send(new ApiRequest("GET", "/v1/cluster"));
-            var row = cluster
-                .GetArrayItems("members")
-                .FirstOrDefault(row => row.GetPropertyDisplayText("id") == member);
-            var role = row.ValueKind == JsonValueKind.Undefined ? "gone" : row.GetPropertyDisplayText("role");
-            switch (role)
+            var cluster = await client.DescribeClusterAsync();
+            var member = cluster.Members.FirstOrDefault(member => member.Id == id)
+                ?? throw new CommandException($"Member {id} was removed in the meantime.");
+            switch (member.Role)
             {
                 case "awaited" when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
                     Console.Out.WriteLine(
-                        $"member {member} is awaited: start it with an empty directory, and it joins by itself"
+                        $"member {id} is awaited: start it with an empty directory, and it joins by itself"
                     );
                     return;
-                case "gone":
-                    throw new CommandException($"Member {member} was removed meanwhile.");
                 case "learner":
-                    Console.Out.WriteLine($"member {member} is a learner");
+                    Console.Out.WriteLine($"member {id} is a learner");
                     return;
                 case "unreachable" when Stopwatch.GetElapsedTime(lastReachableAt) > UnreachableTimeout:
                     throw new CommandException(
-                        $"Member {member} belongs to the cluster, but cannot be reached. See its log; it goes on by itself once it is there."
+                        $"Member {id} belongs to the cluster, but cannot be reached. Check its log. "
+                            + "It continues by itself once it is reachable."
                     );
                 case not ("awaited" or "joining" or "unreachable"):
-                    Console.Out.WriteLine($"member {member} votes");
+                    Console.Out.WriteLine($"member {id} votes");
                     return;
             }
 
-            lastReachableAt = role == "unreachable" ? lastReachableAt : Stopwatch.GetTimestamp();
-            if (role != "awaited" && Stopwatch.GetElapsedTime(lastReportedAt) > ProgressInterval)
+            if (member.Role != "unreachable")
             {
-                lastReportedAt = Stopwatch.GetTimestamp();
-                StandardError.WriteLine($"member {member} is {role}: {GetReplicationLag(cluster, row)} entries to go");
+                lastReachableAt = Stopwatch.GetTimestamp();
             }
 
-            Thread.Sleep(PollInterval);
+            if (member.Role != "awaited" && Stopwatch.GetElapsedTime(lastReportedAt) > ProgressInterval)
+            {
+                lastReportedAt = Stopwatch.GetTimestamp();
+                var lag = cluster.Members.Max(other => other.AppliedIndex) - member.AppliedIndex;
+                StandardError.WriteLine($"member {id} is {member.Role}: {lag} entries to go");
+            }
+
+            await Task.Delay(PollInterval);
         }
     }
-
-    private static long GetReplicationLag(JsonElement cluster, JsonElement row) =>
-        cluster.GetArrayItems("members").Max(member => member.GetProperty("applied").GetInt64())
-        - row.GetProperty("applied").GetInt64();
 }

@@ -1,36 +1,38 @@
 using System.CommandLine;
-using System.Text.Json;
-using Ordo.Cli.Api;
+using System.Globalization;
 using Ordo.Cli.Clients;
 using Ordo.Cli.Watch;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
+using IssuedIds = Ordo.Cli.Clients.IssuedIds;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo next NAME</c>: takes the next ids of a sequence and prints them, one per line.</summary>
+/// <summary><c>ordo next NAME</c>: requests the next IDs of a sequence and prints them, one per line.</summary>
 internal static class NextIdsCliCommand
 {
     public static CliCommand Create()
     {
-        var name = NameArgument.ForSequence("The sequence; it is created when there is none.");
+        var name = NameArgument.ForSequence("The sequence. It is created if it does not exist.");
         var count = CliOptions.IntegerOption(
             "--count",
-            "How many ids; 1 when it is not given. At most 1000 with a format.",
+            "The number of IDs, at most 1000 for a sequence with a format. Default: 1.",
             1,
             SequenceRules.MaxIdsPerCommand
         );
         var key = new Option<string>("--key")
         {
             Description =
-                "The same key gives the same ids again, for 7 days unless the sequence says otherwise: a call that is repeated with it counts once.",
+                "An idempotency key. Repeating the command with it prints the same IDs, by default for 7 days.",
             HelpName = "KEY",
             CustomParser = CliOptions.CreateValidatingParser(IdempotencyKeyRules.Validate),
         };
         var date = new Option<string>("--date")
         {
             Description =
-                "For a sequence with a format: what the document is dated, such as 2026-12-31. In a terminal it is today when it is not given; scripts must say it.",
+                "For a sequence with a format: the date of the document, such as 2026-12-31. "
+                + "In a terminal, the default is today. Scripts must specify it.",
             HelpName = "DATE",
             CustomParser = CliOptions.CreateValidatingParser(static text =>
                 PeriodRule.TryParseDate(text, out var day)
@@ -40,19 +42,19 @@ internal static class NextIdsCliCommand
         };
         var watch = new Option<bool>("--watch")
         {
-            Description = "Ask on and on until Ctrl-C, and tell on standard error how it goes.",
+            Description = "Keep requesting IDs until Ctrl-C, and show statistics on standard error.",
         };
         var interval = CliOptions.SecondsOption(
             "--interval",
-            "With --watch: how long to wait between an answer and the next request; 0.2 when it is not given.",
+            "With --watch: the delay between a response and the next request. Default: 0.2.",
             0,
             3600
         );
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "next",
-            "Takes the next ids of a sequence. Each request has a key of its own, or with --watch a number in a session, so that it counts once although it is sent again when an answer is lost.",
+            "Requests the next IDs of a sequence. If a response is lost, the retry does not issue more IDs.",
             "ordo next invoices",
             "ordo next invoices --count 5",
             "ordo next invoices --key order-4711",
@@ -84,87 +86,107 @@ internal static class NextIdsCliCommand
                 result.AddError("--interval is for --watch");
             }
         });
-        command.SetAction(async parsed =>
+        command.SetAction(parsed =>
         {
-            var (sequence, idCount) = (parsed.GetRequiredValue(name), (int)(parsed.GetValue(count) ?? 1));
+            var sequence = parsed.GetRequiredValue(name);
+            var idCount = (int)(parsed.GetValue(count) ?? 1);
             if (parsed.GetValue(watch))
             {
-                var plan = new IdRequestLoopOptions(
-                    sequence,
-                    idCount,
-                    parsed.GetValue(interval) ?? TimeSpan.FromSeconds(0.2),
-                    parsed.GetValue(json)
-                );
-                await RequestIdsContinuouslyAsync(plan, parsed.GetServers(servers));
+                var delay = parsed.GetValue(interval) ?? TimeSpan.FromSeconds(0.2);
+                var options = new IdRequestLoopOptions(sequence, idCount, delay, parsed.GetValue(json));
+                return WatchAsync(servers.GetServers(parsed), options);
             }
-            else
-            {
-                RequestAndPrintIds(
-                    parsed.CreateApiClient(servers),
-                    sequence,
-                    idCount,
-                    parsed.GetValue(key),
-                    parsed.GetValue(date),
-                    parsed.GetValue(json)
-                );
-            }
+
+            DateOnly? day = parsed.GetValue(date) is { } text
+                ? DateOnly.ParseExact(text, "O", CultureInfo.InvariantCulture)
+                : null;
+            return PrintNextAsync(
+                servers.GetServers(parsed),
+                sequence,
+                idCount,
+                parsed.GetValue(key),
+                day,
+                parsed.GetValue(json)
+            );
         });
         return command;
     }
 
-    private static void RequestAndPrintIds(
-        ApiClient client,
-        string sequence,
+    private static async Task PrintNextAsync(
+        IReadOnlyList<ApiServerAddress> servers,
+        string name,
         int count,
-        string? key,
-        string? date,
+        string? userKey,
+        DateOnly? date,
         bool json
     )
     {
-        var (response, usedKey) = (default(JsonElement), key);
-        try
-        {
-            response = client.SendWithIdempotencyKey(CreateRequest(date), out usedKey);
-        }
-        catch (RequestRejectedException rejection)
-            when (rejection.ErrorCode == "date-missing" && !Console.IsInputRedirected && !Console.IsOutputRedirected)
-        {
-            // A person sits there, on whose wall hangs a calendar; a server has none.
-            date = $"{DateTime.Today:yyyy-MM-dd}";
-            response = client.SendWithIdempotencyKey(CreateRequest(date), out usedKey);
-        }
+        // Scripts run this command in loops, so its start-up time matters. The HTTP stack's own metrics and tracing
+        // would have to be compiled, and nothing in this process listens to them.
+        AppContext.SetSwitch("System.Diagnostics.Metrics.Meter.IsSupported", false);
+        AppContext.SetSwitch("System.Net.Http.EnableActivityPropagation", false);
+        var client = await ClientFactory.ConnectAsync(servers);
 
-        var issued = new IssuedIds(sequence, IssuedIds.ParseIdRangeFromResponse(response, count), usedKey);
-        Console.Out.WriteLine(json ? issued.ToJson() : issued.ToText());
-        if (!json && issued.Ids.DocumentDate is { } day && $"{day:yyyy-MM-dd}" != date)
+        // The process ends next, and closing an HTTP/2 connection is slow because it captures a stack trace. Only
+        // Windows needs the disposal, which deletes the temporary key file of a client certificate.
+        using var disposal = OperatingSystem.IsWindows() ? client : null;
+        var sequence = client.GetSequence(name);
+        var key = userKey ?? ClientErrors.NewIdempotencyKey();
+        IdRange? ids = null;
+        while (ids is null)
         {
-            StandardError.WriteLine($"the document must be dated {day:yyyy-MM-dd}");
-        }
-
-        ApiRequest CreateRequest(string? day) =>
-            new("POST", $"/v1/sequences/{sequence}/next?count={count}{(day is null ? "" : $"&date={day}")}")
+            try
             {
-                IdempotencyKey = key,
-            };
+                ids = await (date is { } day ? sequence.NextAsync(day, key, count) : sequence.NextAsync(count, key));
+            }
+            catch (OrdoRejectedException rejection)
+                when (rejection.ErrorCode == OrdoErrorCode.DateMissing && date is null && IsInteractive())
+            {
+                // The server cannot choose the date, because it does not know the user's time zone.
+                date = DateOnly.FromDateTime(DateTime.Today);
+            }
+            catch (OrdoOutcomeUnknownException failure) when (userKey is null)
+            {
+                throw ClientErrors.WithGeneratedKey(failure, key);
+            }
+        }
+
+        var issued = new IssuedIds(name, ids.Value, key);
+        Console.Out.WriteLine(json ? issued.ToJson() : issued.ToText());
+        if (!json && issued.Ids.DocumentDate is { } documentDate && documentDate != date)
+        {
+            StandardError.WriteLine($"the document must be dated {JsonOutput.FormatDate(documentDate)}");
+        }
     }
 
-    private static async Task RequestIdsContinuouslyAsync(
-        IdRequestLoopOptions plan,
-        IReadOnlyList<ApiServerAddress> servers
-    )
+    private static bool IsInteractive() => !Console.IsInputRedirected && !Console.IsOutputRedirected;
+
+    private static async Task WatchAsync(IReadOnlyList<ApiServerAddress> servers, IdRequestLoopOptions options)
     {
         using var stop = new ShutdownSignals();
         using var connections = new ConnectionMonitor();
         var statistics = new IdRequestStatistics(TimeProvider.System);
-        await using var client = new FailFastOrdoClient(servers);
-        await new IdRequestLoop(
-            plan,
-            token => client.NextAsync(plan.SequenceName, plan.IdsPerRequest, key: null, token),
+        await using var client = ClientFactory.CreateWithSessions(servers);
+        var sequence = client.GetSequence(options.SequenceName);
+        var loop = new IdRequestLoop(
+            options,
+            RequestIdsAsync,
             connections,
             statistics,
             Console.Out,
             TimeProvider.System
-        ).RunAsync(stop.ShutdownToken);
+        );
+        await loop.RunAsync(stop.ShutdownToken);
         StandardError.WriteLine(IdRequestStatisticsFormatter.FormatSummary(statistics, connections.ReconnectCount));
+
+        async Task<IdRange> RequestIdsAsync(CancellationToken cancellation)
+        {
+            if (statistics.IdCount == 0)
+            {
+                await ClientFactory.ConnectAsync(client, servers, cancellation);
+            }
+
+            return await sequence.NextAsync(options.IdsPerRequest, cancellation);
+        }
     }
 }

@@ -1,44 +1,44 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
-using Ordo.Cli.Api;
+using System.Globalization;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Registers;
+using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>What <c>ordo seq</c> does with numbers that have a format: the register, voids, periods, and the comparison
-/// with a user's table.</summary>
-internal static class NumberRegisterCommands
+/// <summary>The subcommands of <c>ordo seq</c> for registers, which are sequences with a format.</summary>
+internal static partial class NumberRegisterCommands
 {
-    private const string TableHeader = "number            date        key\n";
+    private const string TableHeader = "number            date        key";
 
-    public static CliCommand CreatePrintOrArchiveRegisterCommand()
+    public static CliCommand CreateRegisterCommand()
     {
-        var (name, servers, json) = (CreateSequenceNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
-        var (period, from, to) = (
-            CreatePeriodOption("Only numbers of one period, such as 2026."),
-            CreateRangeBoundOption("--from", "From this number or date on."),
-            CreateRangeBoundOption("--to", "Up to this number or date.")
-        );
+        var name = CreateNameArgument();
+        var period = CreatePeriodOption("Show only one period, such as 2026.");
+        var from = CreateBoundOption("--from", "Start at this ID or date.");
+        var to = CreateBoundOption("--to", "End at this ID or date.");
         var number = new Option<string>("--number")
         {
-            Description = "Only this one, as it is printed; or its id where only one period has given it.",
+            Description = "Show only this formatted number. Its ID is enough if only one period has issued that ID.",
             HelpName = "NUMBER",
         };
-        var csv = new Option<bool>("--csv")
-        {
-            Description = "Print a table with commas (text/csv), for spreadsheets and auditors.",
-        };
+        var csv = new Option<bool>("--csv") { Description = "Print CSV, for spreadsheets and auditors." };
         var archive = new Option<string>("--archive")
         {
             CustomParser = CreateNonEmptyParser("--archive"),
             Description =
-                "Write the numbers to a new file, as with --csv, and then remove them from the register: it holds a million.",
+                "Write the numbers to a new CSV file, and then remove them from the register, which holds a million.",
             HelpName = "FILE",
         };
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "register",
-            "Shows what became of each number: its document's date, its key, and whether it is void and why.",
+            "Shows each number with its document date, its idempotency key, and whether it is void and why.",
             "ordo seq register invoices --period 2026",
             "ordo seq register invoices --number INV-2026-01236",
             "ordo seq register invoices --period 2026 --csv > invoices-2026.csv",
@@ -57,11 +57,10 @@ internal static class NumberRegisterCommands
         };
         command.Validators.Add(result =>
         {
+            Option[] incompatible = [from, to, number, csv, json];
             if (
                 result.GetResult(archive) is not null
-                && new Option[] { from, to, number, csv, json }.Any(option =>
-                    result.GetResult(option) is { Implicit: false }
-                )
+                && incompatible.Any(option => result.GetResult(option) is { Implicit: false })
             )
             {
                 result.AddError("--archive takes all numbers, or those of one --period, and nothing else");
@@ -71,77 +70,65 @@ internal static class NumberRegisterCommands
                 result.AddError("give --csv or --json, not both");
             }
         });
-        command.SetAction(
-            async (parsed, _) =>
+        command.SetAction(async parsed =>
+        {
+            var (fromId, fromDate) = ParseBound("--from", parsed.GetValue(from));
+            var (toId, toDate) = ParseBound("--to", parsed.GetValue(to));
+            var filter = new RegisterFilter
             {
-                using var stop = new ShutdownSignals();
-                var (sequence, endpoints) = (parsed.GetRequiredValue(name), parsed.GetServers(servers));
-                var query = BuildQueryString(
-                    ("period", parsed.GetValue(period)),
-                    ("from", parsed.GetValue(from)),
-                    ("to", parsed.GetValue(to)),
-                    ("number", parsed.GetValue(number))
-                );
-                if (parsed.GetValue(archive) is { } file)
-                {
-                    Console.Out.WriteLine(
-                        await new RegisterArchiver(
-                            parsed.CreateApiClient(servers),
-                            endpoints,
-                            sequence
-                        ).ExportAndRemoveNumbersAsync(parsed.GetValue(period), file, stop.ShutdownToken)
-                    );
-                }
-                else if (parsed.GetValue(csv) || parsed.GetValue(json))
-                {
-                    await PrintRegisterAsync(
-                        endpoints,
-                        sequence,
-                        query,
-                        parsed.GetValue(csv) ? "text/csv" : "application/json",
-                        stop.ShutdownToken
-                    );
-                }
-                else
-                {
-                    var lineCount = 0;
-                    await RegisterCsvFile.DownloadAndReadRowsAsync(
-                        endpoints,
-                        sequence,
-                        query,
-                        line =>
-                            Console.Out.WriteLine($"{(lineCount++ == 0 ? TableHeader : "")}{FormatRegisterRow(line)}"),
-                        stop.ShutdownToken
-                    );
-                    if (lineCount == 0)
-                    {
-                        StandardError.WriteLine(
-                            $"there are no such numbers in the register; 'ordo seq show {sequence}' says which are archived"
-                        );
-                    }
-                }
+                Period = parsed.GetValue(period),
+                FromId = fromId,
+                ToId = toId,
+                FromDate = fromDate,
+                ToDate = toDate,
+                Number = parsed.GetValue(number),
+            };
+            using var client = await servers.ConnectAsync(parsed);
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            if (parsed.GetValue(archive) is { } file)
+            {
+                Console.Out.WriteLine(await RegisterArchiver.ArchiveAsync(sequence, filter.Period, file));
+                return;
             }
-        );
+
+            await using var output = StandardOutput.OpenBuffered();
+            var pages = sequence.ReadRegisterAsync(filter);
+            if (parsed.GetValue(csv))
+            {
+                await RegisterCsvFile.WriteAsync(pages, output);
+            }
+            else if (parsed.GetValue(json))
+            {
+                await PrintJsonAsync(pages, output);
+            }
+            else
+            {
+                await PrintTableAsync(pages, output, sequence.Name);
+            }
+        });
         return command;
     }
 
-    public static CliCommand CreateVoidNumberCommand()
+    public static CliCommand CreateVoidCommand()
     {
-        var (name, servers, json) = (CreateSequenceNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
+        var name = CreateNameArgument();
         var number = new Argument<string>("number")
         {
-            Description = "As it is printed; or its id where only one period has given it.",
+            Description = "The formatted number. Its ID is enough if only one period has issued that ID.",
             HelpName = "NUMBER",
         };
         var reason = new Option<string>("--reason")
         {
-            Description = "Why it never became a document, for whoever asks in years.",
+            Description = "Why the number never became a document. It is recorded for audits.",
             HelpName = "TEXT",
             Required = true,
         };
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "void",
-            "Marks a number that never became a document. It is never given again. A document that was issued is not voided: another one, with a number of its own, takes it back.",
+            "Marks a number that never became a document. It is never issued again. "
+                + "To cancel a document that exists, issue a credit note with its own number instead.",
             "ordo seq void invoices 1236 --reason \"order 4711 was paid elsewhere\"",
             "ordo seq void invoices INV-2026-01236 --reason \"printer jam\""
         )
@@ -152,31 +139,40 @@ internal static class NumberRegisterCommands
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var body = JsonText.Serialize(
-                new { Number = parsed.GetRequiredValue(number), Reason = parsed.GetRequiredValue(reason) }
+            using var client = await servers.ConnectAsync(parsed);
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            var voided = await sequence.VoidNumberAsync(
+                parsed.GetRequiredValue(number),
+                parsed.GetRequiredValue(reason)
             );
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(new ApiRequest("POST", $"/v1/sequences/{parsed.GetRequiredValue(name)}/void") { Body = body });
-            response.PrintAsJsonOrText(parsed.GetValue(json), $"{response.GetPropertyDisplayText("number")} is void");
+            Console.Out.WriteLine(
+                parsed.GetValue(json)
+                    ? JsonOutput.Format(
+                        new VoidJson(sequence.Name, voided.Number, voided.Id),
+                        RegisterJsonContext.Default.VoidJson
+                    )
+                    : $"{voided.Number} is void"
+            );
         });
         return command;
     }
 
-    public static CliCommand CreateCloseOrReopenPeriodCommand()
+    public static CliCommand CreateCloseCommand()
     {
-        var (name, servers, json) = (CreateSequenceNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
+        var name = CreateNameArgument();
         var period = new Argument<string>("period")
         {
-            Description = "Such as 2025, 2025-12 or 2025-12-31.",
+            Description = "The period, such as 2025, 2025-12 or 2025-12-31.",
             HelpName = "PERIOD",
         };
-        var reopen = new Option<bool>("--reopen") { Description = "Open it again." };
+        var reopen = new Option<bool>("--reopen") { Description = "Reopen the period instead." };
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "close",
-            "Closes a period: no document gets a number in it any more.",
+            "Closes a period, so that it issues no more numbers.",
             "ordo seq close invoices 2025",
             "ordo seq close invoices 2025 --reopen"
         )
@@ -187,43 +183,44 @@ internal static class NumberRegisterCommands
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var (periodName, isOpen) = (parsed.GetRequiredValue(period), parsed.GetValue(reopen));
-            var path = $"/v1/sequences/{parsed.GetRequiredValue(name)}/periods/{Uri.EscapeDataString(periodName)}";
-            parsed
-                .CreateApiClient(servers)
-                .Send(new ApiRequest("PUT", path) { Body = $"{{\"closed\":{(isOpen ? "false" : "true")}}}" })
-                .PrintAsJsonOrText(parsed.GetValue(json), $"{periodName} is {(isOpen ? "open" : "closed")}");
+            var periodName = parsed.GetRequiredValue(period);
+            var isOpen = parsed.GetValue(reopen);
+            using var client = await servers.ConnectAsync(parsed);
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            await (isOpen ? sequence.ReopenPeriodAsync(periodName) : sequence.ClosePeriodAsync(periodName));
+            Console.Out.WriteLine(
+                parsed.GetValue(json) ? JsonOutput.Empty : $"{periodName} is {(isOpen ? "open" : "closed")}"
+            );
         });
         return command;
     }
 
-    public static CliCommand CreateReconcileCommand()
+    public static CliCommand CreateCheckCommand()
     {
-        var (name, servers, json, period) = (
-            CreateSequenceNameArgument(),
-            ServerOption.Create(),
-            CliOptions.JsonOption(),
-            CreatePeriodOption("Compare one period only, such as 2026.")
-        );
-        var archives = new Option<string[]>("--archive")
-        {
-            Description = "Compare the numbers of this archive as well. Can be given again.",
-            HelpName = "FILE",
-            AllowMultipleArgumentsPerToken = false,
-        };
+        var name = CreateNameArgument();
         var issued = new Option<string>("--issued")
         {
             CustomParser = CreateNonEmptyParser("--issued"),
             Description =
-                "The numbers of your documents as they are printed: a line each, or the first column of a table; - for standard input.",
+                "A file with the formatted numbers of your documents, one per line or in the first column of a table. "
+                + "Use - for standard input.",
             HelpName = "FILE",
             Required = true,
         };
+        var archives = new Option<string[]>("--archive")
+        {
+            Description = "Also compare the numbers in this archive. Can be repeated.",
+            HelpName = "FILE",
+            AllowMultipleArgumentsPerToken = false,
+        };
+        var period = CreatePeriodOption("Compare only one period, such as 2026.");
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "check",
-            "Compares the register with your own documents, and lists what only one side has. It ends with exit code 1 when there is something.",
+            "Compares the register with your documents and lists the differences. The exit code is 1 if there are any.",
             "ordo seq check invoices --issued issued.csv",
             "ordo seq check invoices --issued issued.csv --archive invoices-2025.csv",
             "psql -Atc 'select number from invoices' | ordo seq check invoices --issued -"
@@ -236,66 +233,99 @@ internal static class NumberRegisterCommands
             servers,
             json,
         };
-        command.SetAction(
-            async (parsed, _) =>
-            {
-                using var stop = new ShutdownSignals();
-                var (sequence, periodFilter, reconciliation) = (
-                    parsed.GetRequiredValue(name),
-                    parsed.GetValue(period),
-                    new RegisterReconciliation()
-                );
-                reconciliation.LoadUserDocumentNumbers(parsed.GetRequiredValue(issued));
-                await RegisterCsvFile.DownloadAndReadRowsAsync(
-                    parsed.GetServers(servers),
-                    sequence,
-                    BuildQueryString(("period", periodFilter)),
-                    reconciliation.CompareRowWithDocuments,
-                    stop.ShutdownToken
-                );
-                foreach (
-                    var line in (parsed.GetValue(archives) ?? [])
-                        .SelectMany(RegisterCsvFile.ReadArchive)
-                        .Where(line => periodFilter is null || line.Period == periodFilter)
-                )
-                {
-                    reconciliation.CompareRowWithDocuments(line);
-                }
+        command.SetAction(async parsed =>
+        {
+            var periodFilter = parsed.GetValue(period);
+            var reconciliation = new RegisterReconciliation();
+            reconciliation.LoadUserDocumentNumbers(parsed.GetRequiredValue(issued));
 
-                reconciliation.ClassifyUnmatchedNumbers(
-                    parsed.CreateApiClient(servers).Send(new ApiRequest("GET", $"/v1/sequences/{sequence}")),
-                    periodFilter
-                );
-                PrintReconciliationResult(reconciliation, parsed.GetValue(json));
-                return reconciliation.Differences.Count == 0 ? 0 : CommandException.FailureExitCode;
+            using var client = await servers.ConnectAsync(parsed);
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = periodFilter });
+            await foreach (var entry in pages.SelectMany(page => page.Entries))
+            {
+                reconciliation.CompareRowWithDocuments(RegisterCsvRow.From(entry));
             }
-        );
+
+            var archivedRows = (parsed.GetValue(archives) ?? []).SelectMany(RegisterCsvFile.ReadArchive);
+            foreach (var row in archivedRows.Where(row => periodFilter is null || row.Period == periodFilter))
+            {
+                reconciliation.CompareRowWithDocuments(row);
+            }
+
+            var register = (await sequence.GetAsync())?.Register
+                ?? throw ClientErrors.NotFound("sequence", sequence.Name);
+            reconciliation.ClassifyUnmatchedNumbers(register, periodFilter);
+            PrintReconciliation(reconciliation, parsed.GetValue(json));
+            return reconciliation.Differences.Count == 0 ? 0 : CommandException.FailureExitCode;
+        });
         return command;
     }
 
-    private static void PrintReconciliationResult(RegisterReconciliation reconciliation, bool json)
+    /// <summary>Returns the matching value of <c>--period</c>, or null if numbering never restarts.</summary>
+    public static string? FormatPeriod(NumberPeriod period) =>
+        period == NumberPeriod.Never ? null : period.ToString().ToLowerInvariant();
+
+    private static async Task PrintTableAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output, string name)
     {
+        var isEmpty = true;
+        await foreach (var entry in pages.SelectMany(page => page.Entries))
+        {
+            if (isEmpty)
+            {
+                await output.WriteLineAsync(TableHeader);
+                isEmpty = false;
+            }
+
+            var date = JsonOutput.FormatDate(entry.DocumentDate) ?? "forgotten";
+            var voidSuffix = entry.VoidReason is null ? "" : $"  void: {entry.VoidReason}";
+            await output.WriteLineAsync(
+                $"{entry.Number, -16}  {date, -10}  {entry.IdempotencyKey}{voidSuffix}".TrimEnd()
+            );
+        }
+
+        if (isEmpty)
+        {
+            StandardError.WriteLine(
+                $"there are no such numbers in the register; 'ordo seq show {name}' says which are archived"
+            );
+        }
+    }
+
+    /// <summary>Prints one JSON object entry by entry, because a register can have a million entries.</summary>
+    private static async Task PrintJsonAsync(IAsyncEnumerable<RegisterEntryPage> pages, TextWriter output)
+    {
+        const string opening = "{\"numbers\":[";
+        var isEmpty = true;
+        await foreach (var entry in pages.SelectMany(page => page.Entries))
+        {
+            await output.WriteAsync(isEmpty ? opening : ",");
+            await output.WriteAsync(JsonOutput.Format(ToJson(entry), RegisterJsonContext.Default.EntryJson));
+            isEmpty = false;
+        }
+
+        await output.WriteLineAsync(isEmpty ? opening + "]}" : "]}");
+    }
+
+    private static void PrintReconciliation(RegisterReconciliation reconciliation, bool json)
+    {
+        var result = new CheckJson(
+            reconciliation.RegisterRowCount,
+            reconciliation.VoidedNumberCount,
+            reconciliation.UncomparedArchivedNumberCount,
+            reconciliation.OlderThanRegisterCount,
+            reconciliation.Differences
+        );
         if (json)
         {
-            Console.Out.WriteLine(
-                JsonText.Serialize(
-                    new
-                    {
-                        Numbers = reconciliation.RegisterRowCount,
-                        Voids = reconciliation.VoidedNumberCount,
-                        Archived = reconciliation.UncomparedArchivedNumberCount,
-                        OlderThanRegister = reconciliation.OlderThanRegisterCount,
-                        reconciliation.Differences,
-                    }
-                )
-            );
+            JsonOutput.Print(result, RegisterJsonContext.Default.CheckJson);
             return;
         }
 
-        if (reconciliation.Differences.Count > 0)
+        if (result.Differences.Count > 0)
         {
             var table = new TextTable("number", "date", "key", "description");
-            foreach (var (number, date, key, description) in reconciliation.Differences)
+            foreach (var (number, date, key, description) in result.Differences)
             {
                 table.AddRow(number, date, key, description);
             }
@@ -304,62 +334,37 @@ internal static class NumberRegisterCommands
         }
 
         var archived =
-            reconciliation.UncomparedArchivedNumberCount > 0
-                ? $"; {reconciliation.UncomparedArchivedNumberCount} issued ones are archived, and were not compared"
-                : "";
-        var older =
-            reconciliation.OlderThanRegisterCount > 0
-                ? $"; {reconciliation.OlderThanRegisterCount} are older than the register"
-                : "";
-        var summary = reconciliation.Differences.Count switch
+            result.Archived > 0 ? $"; {result.Archived} issued ones are archived, and were not compared" : "";
+        var older = result.OlderThanRegister > 0 ? $"; {result.OlderThanRegister} are older than the register" : "";
+        var summary = result.Differences.Count switch
         {
-            0 => reconciliation.RegisterRowCount == 0 ? "nothing was compared" : "all accounted for",
+            0 => result.Numbers == 0 ? "nothing was compared" : "all accounted for",
             1 => "1 difference",
             var count => $"{count} differences",
         };
         StandardError.WriteLine(
-            $"{RegisterCsvFile.FormatNumberCount(reconciliation.RegisterRowCount)}, {reconciliation.VoidedNumberCount} of them void; {summary}{archived}{older}"
+            $"{RegisterCsvFile.FormatNumberCount(result.Numbers)}, {result.Voids} of them void; "
+                + $"{summary}{archived}{older}"
         );
     }
 
-    private static string FormatRegisterRow(RegisterCsvRow line)
+    private static (long? Id, DateOnly? Date) ParseBound(string option, string? text)
     {
-        var voidSuffix = line.IsVoid ? $"  void: {line.VoidReason}" : "";
-        return $"{line.FormattedNumber, -16}  {(line.DocumentDate.Length == 0 ? "forgotten" : line.DocumentDate), -10}  {line.IdempotencyKey}{voidSuffix}".TrimEnd();
-    }
-
-    private static string BuildQueryString(params (string Name, string? Value)[] parts) =>
-        string.Concat(
-            parts
-                .Where(part => part.Value is { Length: > 0 })
-                .Select((part, index) => $"{(index == 0 ? '?' : '&')}{part.Name}={Uri.EscapeDataString(part.Value!)}")
-        );
-
-    /// <exception cref="CommandException">It broke off.</exception>
-    private static async Task PrintRegisterAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        string sequence,
-        string query,
-        string mediaType,
-        CancellationToken stop
-    )
-    {
-        try
+        if (string.IsNullOrEmpty(text))
         {
-            await using var output = Console.OpenStandardOutput();
-            await Downloader.DownloadAsync(
-                servers,
-                $"the register of '{sequence}'",
-                $"/v1/sequences/{sequence}/register{query}",
-                mediaType,
-                output,
-                stop
+            return (null, null);
+        }
+
+        if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+        {
+            return (id, null);
+        }
+
+        return DateOnly.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var date)
+            ? (null, date)
+            : throw new CommandException(
+                $"{option} must be an ID such as 17 or a date such as 2026-12-31, not '{text}'."
             );
-        }
-        catch (IOException failure)
-        {
-            throw new CommandException($"What was printed is not whole, ask again: {failure.Message}");
-        }
     }
 
     private static Option<string> CreatePeriodOption(string description) =>
@@ -370,13 +375,51 @@ internal static class NumberRegisterCommands
             CustomParser = CreateNonEmptyParser("--period"),
         };
 
-    /// <summary>A variable that a script has not set must not mean everything.</summary>
+    /// <summary>Rejects an empty value, so that an unset variable in a script does not select everything.</summary>
     private static Func<ArgumentResult, string?> CreateNonEmptyParser(string option) =>
         CliOptions.CreateValidatingParser(text => text is { Length: > 0 } ? null : $"{option} is empty");
 
-    private static Option<string> CreateRangeBoundOption(string name, string description) =>
+    private static Option<string> CreateBoundOption(string name, string description) =>
         new(name) { Description = description, HelpName = "N|DATE" };
 
-    private static Argument<string> CreateSequenceNameArgument() =>
-        NameArgument.ForSequence("The sequence; it has a format.");
+    private static Argument<string> CreateNameArgument() => NameArgument.ForSequence("A sequence that has a format.");
+
+    private static EntryJson ToJson(RegisterEntry entry) =>
+        new(
+            entry.Number,
+            entry.Period,
+            entry.Id,
+            JsonOutput.FormatDate(entry.DocumentDate),
+            JsonOutput.FormatTime(entry.IssuedAt),
+            entry.IdempotencyKey,
+            JsonOutput.FormatTime(entry.VoidedAt),
+            entry.VoidReason
+        );
+
+    private sealed record EntryJson(
+        string Number,
+        string Period,
+        long Id,
+        string? Date,
+        string? Time,
+        string? Key,
+        string? Voided,
+        string? Reason
+    );
+
+    private sealed record VoidJson(string Name, string Number, long Id);
+
+    private sealed record CheckJson(
+        int Numbers,
+        int Voids,
+        int Archived,
+        int OlderThanRegister,
+        IReadOnlyList<RegisterDiscrepancy> Differences
+    );
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(EntryJson))]
+    [JsonSerializable(typeof(VoidJson))]
+    [JsonSerializable(typeof(CheckJson))]
+    private sealed partial class RegisterJsonContext : JsonSerializerContext;
 }

@@ -1,16 +1,18 @@
 using System.Globalization;
 using System.Text.Json;
-using Ordo.Cli.Api;
+using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo cluster quotas</c>: what the cluster and each user have used of their quotas.</summary>
-internal static class QuotasCommand
+/// <summary><c>ordo cluster quotas</c>: shows how much of each quota the cluster and each user have used.</summary>
+internal static partial class QuotasCommand
 {
     public static CliCommand Create()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "quotas",
@@ -21,17 +23,18 @@ internal static class QuotasCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/cluster/quotas"));
+            using var client = await servers.ConnectAsync(parsed);
+            var quotas = await client.Admin.ListQuotasAsync();
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(response.GetRawText());
+                JsonOutput.Print(new QuotaListJson(quotas), QuotasJsonContext.Default.QuotaListJson);
                 return;
             }
 
-            var table = new TextTable(["user", "resource", "count", "max count", "MiB", "max MiB"]);
-            foreach (var quota in response.GetArrayItems("quotas"))
+            var table = new TextTable("user", "resource", "count", "max count", "MiB", "max MiB");
+            foreach (var quota in quotas)
             {
                 table.AddRow(FormatRow(quota));
             }
@@ -41,20 +44,26 @@ internal static class QuotasCommand
         return command;
     }
 
-    private static string[] FormatRow(JsonElement quota)
+    private static string[] FormatRow(QuotaInfo quota)
     {
-        var hasCount = quota.GetPropertyDisplayText("resource") != "messages";
+        var hasCount = quota.Resource != "messages";
         return
         [
-            quota.GetProperty("user").GetString() ?? "(cluster)",
-            quota.GetPropertyDisplayText("resource"),
-            hasCount ? quota.GetPropertyDisplayText("count") : "-",
-            hasCount ? quota.GetPropertyDisplayText("maxCount") : "-",
-            FormatMebibytes(quota.GetRequiredInt64("bytes")),
-            FormatMebibytes(quota.GetRequiredInt64("maxBytes")),
+            quota.User ?? "(cluster)",
+            quota.Resource,
+            hasCount ? $"{quota.Count}" : "-",
+            hasCount ? $"{quota.MaxCount}" : "-",
+            FormatMebibytes(quota.Bytes),
+            FormatMebibytes(quota.MaxBytes),
         ];
     }
 
     private static string FormatMebibytes(long bytes) =>
         (bytes / 1024.0 / 1024).ToString("F1", CultureInfo.InvariantCulture);
+
+    private sealed record QuotaListJson(IReadOnlyList<QuotaInfo> Quotas);
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(QuotaListJson))]
+    private sealed partial class QuotasJsonContext : JsonSerializerContext;
 }

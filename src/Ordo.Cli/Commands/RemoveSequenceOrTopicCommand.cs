@@ -1,27 +1,27 @@
 using System.CommandLine;
-using Ordo.Cli.Api;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>A verb <c>rm</c>: it removes what has a name for good, so it wants to be sure.</summary>
+/// <summary>The <c>rm</c> subcommands. Removal cannot be undone, so they ask for confirmation.</summary>
 internal static class RemoveSequenceOrTopicCommand
 {
-    /// <param name="kind">What is removed, as its path says it, without the plural.</param>
-    /// <param name="contents">What goes with it.</param>
+    /// <param name="kind">"sequence" or "topic".</param>
+    /// <param name="contents">What is removed along with it, for the prompt.</param>
+    /// <param name="remove">Removes it by name, and returns false if it does not exist.</param>
     public static CliCommand Create(
         string kind,
         string contents,
         Argument<string> name,
         string description,
-        string example
+        string example,
+        Func<OrdoClient, string, Task<bool>> remove
     )
     {
-        var yes = new Option<bool>("--yes")
-        {
-            Description = "Remove it without being asked for its name once more; scripts need it.",
-        };
-        var servers = ServerOption.Create();
+        var yes = new Option<bool>("--yes") { Description = "Do not ask for confirmation. Required in scripts." };
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand("rm", description, example, $"{example} --yes") { name, yes, servers, json };
         command.Validators.Add(result =>
@@ -31,27 +31,31 @@ internal static class RemoveSequenceOrTopicCommand
                 result.AddError($"removing a {kind} in a script needs --yes; nothing was removed");
             }
         });
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var targetName = parsed.GetRequiredValue(name);
+            var target = parsed.GetRequiredValue(name);
             if (!parsed.GetValue(yes))
             {
-                ConfirmRemoval($"the {kind} '{targetName}' and {contents}", targetName);
+                ConfirmRemoval($"the {kind} '{target}' and {contents}", target);
             }
 
-            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("DELETE", $"/v1/{kind}s/{targetName}"));
-            response.PrintAsJsonOrText(parsed.GetValue(json), $"removed {targetName}");
+            using var client = await servers.ConnectAsync(parsed);
+            if (!await remove(client, target))
+            {
+                throw ClientErrors.NotFound(kind, target);
+            }
+
+            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"removed {target}");
         });
         return command;
     }
 
-    /// <summary>Has the user type the name once more; another one is a failure.</summary>
     private static void ConfirmRemoval(string description, string name)
     {
-        Console.Error.Write($"This removes {description} for good. Type its name once more: ");
+        Console.Error.Write($"This permanently removes {description}. Type its name to confirm: ");
         if (StandardInput.Reader.ReadLine()?.Trim() != name)
         {
-            throw new CommandException($"That is not '{name}': nothing was removed.");
+            throw new CommandException($"The name does not match '{name}', so nothing was removed.");
         }
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
@@ -51,7 +52,7 @@ internal static class RestoreCommand
                 "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
             ),
             directory,
-            MemberDirectory.RecoverStateIncludingUncommitted
+            DataDirectories.RecoverStateIncludingUncommitted
         );
     }
 
@@ -172,7 +173,7 @@ internal static class RestoreCommand
                         target.UsesPeerTls,
                         releases,
                         now,
-                        target.EtcdClusterName
+                        target.LogBackend
                     )
                 );
             });
@@ -213,12 +214,19 @@ internal static class RestoreCommand
 
             RestoreReport.Write(Console.Out, state, users.NewAdminToken);
         }
+        catch (RestoreCommandRejectedException rejection) when (rejection.Command is ReleaseFenceCommand release)
+        {
+            throw new CommandException(
+                $"Nothing was restored: {RestoreFenceReleaseError.Format(release, rejection.Result)}"
+            );
+        }
         catch (Exception failure)
             when (failure
                     is IOException
                         or UnauthorizedAccessException
                         or InvalidDataException
                         or StateCorruptException
+                        or SnapshotFormatException
                         or MemberInvariantException
                         or StorageException
                         or ConfigurationException
@@ -232,9 +240,7 @@ internal static class RestoreCommand
     /// <param name="DataDirectory">The target directory. It must be empty or contain an interrupted restore.</param>
     /// <param name="FirstMemberDataDirectory">The directory of the member that begins.</param>
     /// <param name="UsesPeerTls">Whether its members have certificates for each other.</param>
-    /// <param name="EtcdClusterName">
-    /// The name of a cluster that an etcd orders for, which may be empty; null for others.
-    /// </param>
+    /// <param name="LogBackend">The log backend of the new cluster, or null for the default.</param>
     /// <param name="ConfigPathToWrite">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
     private sealed record RestoreTarget(
         string DataDirectory,
@@ -242,7 +248,7 @@ internal static class RestoreCommand
         int FirstMemberId,
         string FirstMemberDataDirectory,
         bool UsesPeerTls,
-        string? EtcdClusterName,
+        ILogBackendFactory? LogBackend,
         string? ConfigPathToWrite,
         string StartInstructions
     )
@@ -257,7 +263,7 @@ internal static class RestoreCommand
                 cluster.Members[0].Id,
                 ClusterFile.GetDataDirectory(path, cluster.Members[0]),
                 UsesPeerTls: false,
-                EtcdClusterName: null,
+                LogBackend: null,
                 path,
                 $"ordo up --data {data}"
             );
@@ -274,7 +280,7 @@ internal static class RestoreCommand
                 first,
                 System.IO.Path.GetFullPath(data),
                 options.TlsFiles.CaPath.Length > 0,
-                options.LogBackendName == "etcd" ? options.ClusterName : null,
+                MemberHostFactory.CreateLogBackend(options).Factory,
                 ConfigPathToWrite: null,
                 $"ordo serve --config {config} --member {first} --data {data}; then the others, each with an "
                     + "empty directory and without --bootstrap"
@@ -294,9 +300,9 @@ internal static class RestoreCommand
 
             // An interrupted restore can be repeated. The member's own directory is checked once it is locked.
             var canRepeat = ConfigPathToWrite is null
-                ? PendingRestore.ExistsInDirectory(FirstMemberDataDirectory)
+                ? DataDirectories.HasPendingRestore(FirstMemberDataDirectory)
                 : Directory.Exists(FirstMemberDataDirectory)
-                    && (PendingRestore.ExistsInDirectory(FirstMemberDataDirectory) || !File.Exists(ConfigPathToWrite))
+                    && (DataDirectories.HasPendingRestore(FirstMemberDataDirectory) || !File.Exists(ConfigPathToWrite))
                     && Directory
                         .EnumerateDirectories(DataDirectory)
                         .Select(System.IO.Path.GetFileName)
@@ -322,7 +328,7 @@ internal static class RestoreCommand
                 .Distinct()
                 .Where(path => !Directory.Exists(path))
                 .ToList();
-            using var restore = PendingRestore.Begin(
+            using var restore = DataDirectories.BeginRestore(
                 PosixDisk.CreateDirectory(FirstMemberDataDirectory),
                 FirstMemberDataDirectory
             );

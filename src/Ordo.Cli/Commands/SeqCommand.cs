@@ -1,58 +1,59 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Ordo.Cli.Api;
+using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
+using NumberFormat = Ordo.Client.NumberFormat;
 
 namespace Ordo.Cli.Commands;
 
 /// <summary><c>ordo seq</c>: lists, creates, shows, changes and removes sequences.</summary>
-internal static class SeqCommand
+internal static partial class SeqCommand
 {
-    private const int CreatedStatusCode = 201; // The status of a new sequence, and not of one that was there just so.
-
     public static CliCommand Create() =>
         new("seq", "Lists, creates, shows, changes and removes sequences.", "ordo seq ls", "ordo seq show invoices")
         {
             CreateListCommand(),
             CreateNewSequenceCommand(),
             CreateShowCommand(),
-            CreateChangeSettingsCommand(),
-            CreateReleaseFenceCommand(),
+            CreateSetCommand(),
+            CreateReleaseCommand(),
             CreateRemoveCommand(),
-            NumberRegisterCommands.CreatePrintOrArchiveRegisterCommand(),
-            NumberRegisterCommands.CreateVoidNumberCommand(),
-            NumberRegisterCommands.CreateCloseOrReopenPeriodCommand(),
-            NumberRegisterCommands.CreateReconcileCommand(),
+            NumberRegisterCommands.CreateRegisterCommand(),
+            NumberRegisterCommands.CreateVoidCommand(),
+            NumberRegisterCommands.CreateCloseCommand(),
+            NumberRegisterCommands.CreateCheckCommand(),
         };
 
     private static CliCommand CreateListCommand()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand("ls", "Lists all sequences.", "ordo seq ls", "ordo seq ls --json")
         {
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/sequences"));
+            using var client = await servers.ConnectAsync(parsed);
+            var sequences = await client.ListSequencesAsync().ToListAsync();
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(response.GetRawText());
+                JsonOutput.Print(
+                    new SequenceListJson([.. sequences.Select(ToJson)]),
+                    SeqJsonContext.Default.SequenceListJson
+                );
                 return;
             }
 
             var table = new TextTable("name", "last", "step");
-            foreach (var sequence in response.GetArrayItems("sequences"))
+            foreach (var sequence in sequences)
             {
-                table.AddRow(
-                    sequence.GetPropertyDisplayText("name"),
-                    sequence.GetPropertyDisplayText("last"),
-                    sequence.GetPropertyDisplayText("step")
-                );
+                table.AddRow(sequence.Name, $"{sequence.LastId}", $"{sequence.Step}");
             }
 
             table.WriteToConsole();
@@ -66,41 +67,43 @@ internal static class SeqCommand
         var start = new Option<string[]>("--start")
         {
             Description =
-                "The first id; 1 when it is not given. With --period the first one of each, or as 2026=1236 of a single one. Can be given again.",
+                "The first ID. Default: 1. With --period, it is the first ID of each period, "
+                + "and 2026=1236 sets that of a single period. Can be repeated.",
             HelpName = "N|PERIOD=N",
             AllowMultipleArgumentsPerToken = false,
         };
         var step = CliOptions.IntegerOption(
             "--step",
-            "How far the next id is from the one before; 1 when it is not given.",
+            "The distance between IDs. Default: 1.",
             1,
             SequenceRules.MaxStep
         );
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long keys are kept; 7 days when it is not given."
+            "How long idempotency keys are kept. Default: 7 days."
         );
         var format = CreateFormatOption(
-            "How its numbers are printed, each with a line in a register: {id} or {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy}, {end:yy}."
+            "How numbers are formatted. Each number is then recorded in a register. "
+                + "Placeholders: {id} or {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy}, {end:yy}."
         );
         var period = new Option<string>("--period")
         {
-            Description = "When numbers with a format start again: year, month or day; never when it is not given.",
+            Description = "With --format: when numbering restarts. By default, it never does.",
             HelpName = "year|month|day",
         };
         var yearBegins = new Option<string>("--year-begins")
         {
-            Description = "Month and day on which a year begins; 01-01 when it is not given.",
+            Description = "The month and day on which a year begins. Default: 01-01.",
             HelpName = "MM-DD",
         };
         var chronological = new Option<bool>("--chronological")
         {
-            Description = "Date no document before the one that got the number before: it gets the later date then.",
+            Description = "Never date a document earlier than the previous one. It gets the later date instead.",
         };
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "create",
-            "Creates a sequence; creating the same again changes nothing.",
+            "Creates a sequence. It also succeeds if the sequence exists with the same settings.",
             "ordo seq create tickets --start 1000 --step 10",
             "ordo seq create invoices --format 'INV-{yyyy}-{id:00000}' --period year",
             "ordo seq create invoices --format 'INV-{yyyy}-{id:00000}' --period year --start 2026=1236"
@@ -117,36 +120,45 @@ internal static class SeqCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var (first, starts) = ParseStartIds(parsed.GetValue(start) ?? []);
-            (string Name, object? Value)[] fields =
-            [
-                ("start", first),
-                ("step", parsed.GetValue(step)),
-                ("keyRetentionMs", parsed.GetValue(retention)),
-                ("format", parsed.GetValue(format)),
-                ("period", parsed.GetValue(period)),
-                ("yearBegins", parsed.GetValue(yearBegins)),
-                ("chronological", parsed.GetValue(chronological) ? true : null),
-                ("starts", starts.Count == 0 ? null : starts),
-            ];
-            var body = JsonText.Serialize(
-                fields.Where(pair => pair.Value is not null).ToDictionary(pair => pair.Name, pair => pair.Value)
-            );
-            var sequence = parsed.GetRequiredValue(name);
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(new ApiRequest("PUT", $"/v1/sequences/{sequence}") { Body = body }, out var status);
-            var removalHint =
-                !response.TryGetProperty("removedNext", out var next) ? ""
-                : response.TryGetProperty("format", out _)
-                    ? "; one of this name was removed, whose numbers come again unless --start leaves them out"
-                : $"; the one that was removed would have gone on with {next}";
-            response.PrintAsJsonOrText(
-                parsed.GetValue(json),
-                status == CreatedStatusCode ? $"created {sequence}{removalHint}" : $"exists {sequence}"
-            );
+            var (firstId, periodStartIds) = ParseStartIds(parsed.GetValue(start) ?? []);
+            var keyRetention = DurationOption.ToTimeSpan(parsed.GetValue(retention));
+            var stepSize = parsed.GetValue(step) ?? 1;
+            NumberFormat? numberFormat = null;
+            if (parsed.GetValue(format) is { } formatText)
+            {
+                if (stepSize != 1)
+                {
+                    throw new CommandException("Numbers with a format increase by 1. Omit --step.");
+                }
+
+                numberFormat = new NumberFormat(formatText, ParsePeriod(parsed.GetValue(period)))
+                {
+                    YearStart = parsed.GetValue(yearBegins) ?? "01-01",
+                    IsChronological = parsed.GetValue(chronological),
+                    Start = firstId,
+                    PeriodStartIds = periodStartIds,
+                    KeyRetention = keyRetention,
+                };
+            }
+            else if (
+                (parsed.GetValue(period) ?? parsed.GetValue(yearBegins)) is not null
+                || parsed.GetValue(chronological)
+                || periodStartIds.Count > 0
+            )
+            {
+                throw new CommandException(
+                    "Numbers with periods or dates need a format, such as --format 'INV-{yyyy}-{id:00000}'."
+                );
+            }
+
+            using var client = await servers.ConnectAsync(parsed);
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            var created = numberFormat is null
+                ? await sequence.CreateAsync(firstId, stepSize, keyRetention)
+                : await sequence.CreateAsync(numberFormat);
+            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(created) : DescribeCreation(created));
         });
         return command;
     }
@@ -156,9 +168,9 @@ internal static class SeqCommand
         var name = CreateNameArgument();
         var local = new Option<bool>("--local")
         {
-            Description = "Ask the member for what it has, which may be a little old, instead of for the newest.",
+            Description = "Read the state of one member, which may be stale. This needs no quorum.",
         };
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "show",
@@ -171,57 +183,31 @@ internal static class SeqCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var path = $"/v1/sequences/{parsed.GetRequiredValue(name)}{(parsed.GetValue(local) ? "?read=local" : "")}";
-            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", path));
-            if (parsed.GetValue(json))
-            {
-                Console.Out.WriteLine(response.GetRawText());
-                return;
-            }
-
-            foreach (var property in response.EnumerateObject())
-            {
-                if (FormatProperty(response, property.Name) is { } line)
-                {
-                    Console.Out.WriteLine(line);
-                }
-            }
-
-            foreach (var period in response.GetArrayItems("periods"))
-            {
-                var closed = period.GetPropertyDisplayText("closed") is not "-" and var closedAt
-                    ? $", closed on {closedAt[..10]}"
-                    : "";
-                var archived = period.GetRequiredInt64("keptFrom") - period.GetRequiredInt64("start")
-                    is > 0
-                        and var archivedCount
-                    ? $", {archivedCount} archived"
-                    : "";
-                var last = period.GetPropertyDisplayText("lastText") is not "-" and var text
-                    ? $"last {text}"
-                    : $"begins with {period.GetPropertyDisplayText("start")}";
-                Console.Out.WriteLine(
-                    $"{period.GetPropertyDisplayText("period")}: {last}, {period.GetPropertyDisplayText("voids")} void{archived}{closed}"
-                );
-            }
+            using var client = await servers.ConnectAsync(parsed);
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            var level = parsed.GetValue(local) ? ReadLevel.Local : ReadLevel.Linearizable;
+            var info = await sequence.GetAsync(level) ?? throw ClientErrors.NotFound("sequence", sequence.Name);
+            Console.Out.WriteLine(
+                parsed.GetValue(json) ? FormatJson(info) : string.Join(Environment.NewLine, Describe(info))
+            );
         });
         return command;
     }
 
-    private static CliCommand CreateChangeSettingsCommand()
+    private static CliCommand CreateSetCommand()
     {
         var name = CreateNameArgument();
         var retention = DurationOption.ForIdempotencyKeyRetention(
-            "How long keys are kept that come from now on. None goes before one that came earlier."
+            "How long new idempotency keys are kept. A key never expires before an older one."
         );
-        var format = CreateFormatOption("How numbers are printed from the next period on.");
-        var servers = ServerOption.Create();
+        var format = CreateFormatOption("How numbers are formatted, starting with the next period.");
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "set",
-            "Changes how long a sequence keeps keys, or how its numbers are printed.",
+            "Changes how long a sequence keeps idempotency keys, or how its numbers are formatted.",
             "ordo seq set invoices --key-retention 30d",
             "ordo seq set invoices --format 'RE-{yyyy}-{id:00000}'"
         )
@@ -239,50 +225,35 @@ internal static class SeqCommand
                 result.AddError("give --key-retention or --format, one of the two");
             }
         });
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var (sequence, retentionMs) = (parsed.GetRequiredValue(name), parsed.GetValue(retention) ?? 0);
-            if (parsed.GetValue(format) is { } newFormat)
+            using var client = await servers.ConnectAsync(parsed);
+            var sequence = client.GetSequence(parsed.GetRequiredValue(name));
+            SequenceInfo changed;
+            string summary;
+            if (parsed.GetValue(retention) is { } retentionMs)
             {
-                var changed = parsed
-                    .CreateApiClient(servers)
-                    .Send(
-                        new ApiRequest("PATCH", $"/v1/sequences/{sequence}")
-                        {
-                            Body = JsonText.Serialize(new { Format = newFormat }),
-                        }
-                    );
-                var from = changed.GetArrayItems("formats").LastOrDefault().GetPropertyDisplayText("from");
-                changed.PrintAsJsonOrText(
-                    parsed.GetValue(json),
-                    $"{sequence} prints {newFormat}{(from == "-" ? "" : $" from {from} on")}"
-                );
-                return;
+                changed = await sequence.SetKeyRetentionAsync(TimeSpan.FromMilliseconds(retentionMs));
+                summary = $"keeps new keys for {DurationOption.Format(retentionMs)}";
+            }
+            else
+            {
+                changed = await sequence.SetFormatAsync(parsed.GetRequiredValue(format));
+                summary = $"prints {DescribeFormat(changed.Register!.Formats[^1])}";
             }
 
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(
-                    new ApiRequest("PATCH", $"/v1/sequences/{sequence}")
-                    {
-                        Body = $"{{\"keyRetentionMs\":{retentionMs}}}",
-                    }
-                );
-            response.PrintAsJsonOrText(
-                parsed.GetValue(json),
-                $"{sequence} keeps new keys for {DurationOption.Format(retentionMs)}"
-            );
+            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(changed) : $"{sequence.Name} {summary}");
         });
         return command;
     }
 
-    private static CliCommand CreateReleaseFenceCommand()
+    private static CliCommand CreateReleaseCommand()
     {
         var options = new RestoreFenceReleaseOptions();
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var command = new CliCommand(
             "release",
-            "Lets sequences give ids again after a restore.",
+            "Lets sequences issue IDs again after a restore.",
             "ordo seq release --above tickets=1236",
             "ordo seq release --above invoices=INV-2026-01236",
             "ordo seq release --above last-ids.txt",
@@ -293,65 +264,25 @@ internal static class SeqCommand
             servers,
         };
         options.AddTo(command);
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
             var releases = options.ParseReleaseCommands(parsed);
             if (releases.Count == 0)
             {
                 throw new CommandException(
-                    "Say how sequences go on: --above NAME=ID, --advance N or --assume-complete. For new ones: --allow-new-names or --allow-new-periods NAME.",
+                    "Specify how sequences continue: --above NAME=ID, --advance N or --assume-complete. "
+                        + "For new ones, use --allow-new-names or --allow-new-periods NAME.",
                     CommandException.UsageExitCode
                 );
             }
 
-            var client = parsed.CreateApiClient(servers);
+            using var client = await servers.ConnectAsync(parsed);
             foreach (var release in releases)
             {
-                var (name, above, advance) = release;
-                var body =
-                    release.LastUsedNumbers.Count > 0 ? JsonText.Serialize(new { Above = release.LastUsedNumbers })
-                    : release.AllowNewNamesOrPeriods ? """{"allowNew":true}"""
-                    : release.IsSequenceNeverUsed ? """{"neverUsed":true}"""
-                    : above > 0 ? $$"""{"above":{{above}}}"""
-                    : advance > 0 ? $$"""{"advance":{{advance}}}"""
-                    : "{}";
-                var existed = above > 0 && FindSequence(client, name) is not null;
-                client.Send(
-                    new ApiRequest("POST", name.Length == 0 ? "/v1/cluster/release" : $"/v1/sequences/{name}/release")
-                    {
-                        Body = body,
-                    }
-                );
-                var released = above > 0 || release.LastUsedNumbers.Count > 0 ? FindSequence(client, name) : null;
-                Console.Out.WriteLine(
-                    RestoreFenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null)
-                );
-                if (released is { } sequence)
-                {
-                    var periods = sequence.GetArrayItems("periods");
-                    RestoreFenceReleaseWarning.WriteIfBelowLastIssuedNumber(
-                        release,
-                        sequence.GetRequiredInt64("last"),
-                        sequence.GetRequiredInt64("step"),
-                        periods.Select(period => period.GetPropertyDisplayText("lastText"))
-                    );
-                }
+                await ReleaseAsync(client, release);
             }
         });
         return command;
-    }
-
-    /// <summary>Reads a sequence. Returns null if it does not exist or was removed.</summary>
-    private static JsonElement? FindSequence(ApiClient client, string name)
-    {
-        try
-        {
-            return client.Send(new ApiRequest("GET", $"/v1/sequences/{name}"));
-        }
-        catch (RequestRejectedException rejection) when (rejection.ErrorCode == "sequence-not-found")
-        {
-            return null;
-        }
     }
 
     private static CliCommand CreateRemoveCommand() =>
@@ -359,29 +290,115 @@ internal static class SeqCommand
             "sequence",
             "its keys",
             CreateNameArgument(),
-            "Removes a sequence and its keys. Its name then comes back only by 'ordo seq create', and starts afresh.",
-            "ordo seq rm invoices"
+            "Removes a sequence and its idempotency keys. To use the name again, run 'ordo seq create'.",
+            "ordo seq rm invoices",
+            (client, name) => client.GetSequence(name).RemoveAsync()
         );
 
-    /// <summary>What a sequence is, in words; its periods have lines of their own.</summary>
-    private static string? FormatProperty(JsonElement sequence, string property) =>
-        property switch
+    private static async Task ReleaseAsync(OrdoClient client, ReleaseFenceCommand release)
+    {
+        var statement = release switch
         {
-            "keyRetentionMs" => $"keys kept for: {DurationOption.Format(sequence.GetRequiredInt64(property))}",
-            "periods" => null,
-            "formats" => sequence.GetArrayItems("formats").Count() < 2
-                ? null
-                : $"formats: {string.Join(", then ", sequence.GetArrayItems("formats").Select(item => item.GetPropertyDisplayText("from") == "-" ? item.GetPropertyDisplayText("format") : $"{item.GetPropertyDisplayText("format")} from {item.GetPropertyDisplayText("from")} on"))}",
-            "period" => $"starts again each: {sequence.GetPropertyDisplayText(property)}",
-            "yearBegins" => sequence.GetPropertyDisplayText(property) == "01-01"
-                ? null
-                : $"a year begins on: {sequence.GetPropertyDisplayText(property)}",
-            "chronological" => sequence.GetPropertyDisplayText(property) == "True" ? "chronological: yes" : null,
-            _ => $"{property}: {sequence.GetPropertyDisplayText(property)}",
+            { LastUsedNumbers.Count: > 0 } => FenceRelease.AboveNumbers(release.LastUsedNumbers),
+            { AllowNewNamesOrPeriods: true } => FenceRelease.AllowNew,
+            { IsSequenceNeverUsed: true } => FenceRelease.NeverUsed,
+            { LastUsedId: > 0 } => FenceRelease.AboveId(release.LastUsedId),
+            { SkipIdCount: > 0 } => FenceRelease.Advance(release.SkipIdCount),
+            _ => FenceRelease.AssumeComplete,
+        };
+        if (release.SequenceName.Length == 0)
+        {
+            await client.Admin.ReleaseAllFencesAsync(statement);
+            Console.Out.WriteLine(
+                RestoreFenceReleaseOptions.FormatReleaseResult(release, existed: false, exists: false)
+            );
+            return;
+        }
+
+        var sequence = client.GetSequence(release.SequenceName);
+        var existed = release.LastUsedId > 0 && await sequence.GetAsync() is not null;
+        await client.Admin.ReleaseFenceAsync(sequence.Name, statement);
+        var statesLastNumber = release.LastUsedId > 0 || release.LastUsedNumbers.Count > 0;
+        var released = statesLastNumber ? await sequence.GetAsync() : null;
+        Console.Out.WriteLine(
+            RestoreFenceReleaseOptions.FormatReleaseResult(release, existed, exists: released is not null)
+        );
+        if (released is not null)
+        {
+            var lastNumbers = released.Register?.Periods.Select(period => period.LastNumber) ?? [];
+            RestoreFenceReleaseWarning.WriteIfBelowLastIssuedNumber(
+                release,
+                released.LastId,
+                released.Step,
+                lastNumbers
+            );
+        }
+    }
+
+    private static string DescribeCreation(SequenceInfo sequence) =>
+        sequence switch
+        {
+            { AlreadyExisted: true } => $"exists {sequence.Name}",
+            { RemovedSequenceNextId: null } => $"created {sequence.Name}",
+            { Register: null } => $"created {sequence.Name}; the one that was removed would have gone on with "
+                + $"{sequence.RemovedSequenceNextId}",
+            _ => $"created {sequence.Name}; one of this name was removed, "
+                + "whose numbers come again unless --start leaves them out",
         };
 
-    /// <summary>Reads starts such as 1000 and 2026=1236.</summary>
-    private static (long? First, Dictionary<string, long> ByPeriod) ParseStartIds(string[] starts)
+    private static IEnumerable<string> Describe(SequenceInfo sequence)
+    {
+        yield return $"name: {sequence.Name}";
+        yield return $"last: {sequence.LastId}";
+        yield return $"step: {sequence.Step}";
+        yield return $"keys kept for: {DurationOption.Format((long)sequence.KeyRetention.TotalMilliseconds)}";
+        if (sequence.Register is not { } register)
+        {
+            yield break;
+        }
+
+        yield return $"format: {register.Formats[^1].Format}";
+        yield return $"starts again each: {NumberRegisterCommands.FormatPeriod(register.Period) ?? "-"}";
+        if (register.YearStart != "01-01")
+        {
+            yield return $"a year begins on: {register.YearStart}";
+        }
+
+        if (register.IsChronological)
+        {
+            yield return "chronological: yes";
+        }
+
+        if (register.Formats.Count > 1)
+        {
+            yield return $"formats: {string.Join(", then ", register.Formats.Select(DescribeFormat))}";
+        }
+
+        foreach (var period in register.Periods)
+        {
+            var last = period.LastNumber is null ? $"begins with {period.Start}" : $"last {period.LastNumber}";
+            var archivedCount = period.FirstRetainedId - period.Start;
+            var archived = archivedCount > 0 ? $", {archivedCount} archived" : "";
+            var closed = period.ClosedAt is { } closedAt ? $", closed on {closedAt.UtcDateTime:yyyy-MM-dd}" : "";
+            yield return $"{period.Name}: {last}, {period.VoidedCount} void{archived}{closed}";
+        }
+    }
+
+    private static string DescribeFormat(RegisterFormatInfo format) =>
+        format.FromPeriod is null ? format.Format : $"{format.Format} from {format.FromPeriod} on";
+
+    private static NumberPeriod ParsePeriod(string? text) =>
+        text switch
+        {
+            null => NumberPeriod.Never,
+            "year" => NumberPeriod.Year,
+            "month" => NumberPeriod.Month,
+            "day" => NumberPeriod.Day,
+            _ => throw new CommandException("A period must be year, month or day."),
+        };
+
+    /// <summary>Parses values of <c>--start</c>, such as 1000 and 2026=1236.</summary>
+    private static (long First, Dictionary<string, long> ByPeriod) ParseStartIds(string[] starts)
     {
         long? first = null;
         var byPeriod = new Dictionary<string, long>();
@@ -401,11 +418,92 @@ internal static class SeqCommand
             }
         }
 
-        return (first, byPeriod);
+        return (first ?? 1, byPeriod);
     }
 
     private static Option<string> CreateFormatOption(string description) =>
         new("--format") { Description = description, HelpName = "FORMAT" };
 
     private static Argument<string> CreateNameArgument() => NameArgument.ForSequence("The sequence.");
+
+    private static string FormatJson(SequenceInfo sequence) =>
+        sequence.Register is { } register
+            ? JsonOutput.Format(ToJson(sequence, register), SeqJsonContext.Default.RegisterJson)
+            : JsonOutput.Format(ToJson(sequence), SeqJsonContext.Default.SequenceJson);
+
+    private static SequenceJson ToJson(SequenceInfo sequence) =>
+        new(
+            sequence.Name,
+            sequence.LastId,
+            sequence.Step,
+            (long)sequence.KeyRetention.TotalMilliseconds,
+            sequence.RemovedSequenceNextId
+        );
+
+    private static RegisterJson ToJson(SequenceInfo sequence, RegisterInfo register) =>
+        new(
+            sequence.Name,
+            sequence.LastId,
+            sequence.Step,
+            (long)sequence.KeyRetention.TotalMilliseconds,
+            register.Formats[^1].Format,
+            NumberRegisterCommands.FormatPeriod(register.Period),
+            register.YearStart,
+            register.IsChronological,
+            [.. register.Formats.Select(format => new RegisterFormatJson(format.FromPeriod, format.Format))],
+            [.. register.Periods.Select(ToJson)],
+            sequence.RemovedSequenceNextId
+        );
+
+    private static PeriodJson ToJson(RegisterPeriodInfo period) =>
+        new(
+            period.Name,
+            period.Start,
+            period.LastId,
+            period.LastNumber,
+            period.FirstRetainedId,
+            period.VoidedCount,
+            JsonOutput.FormatTime(period.ClosedAt)
+        );
+
+    private sealed record SequenceListJson(IReadOnlyList<SequenceJson> Sequences);
+
+    private sealed record SequenceJson(
+        string Name,
+        long Last,
+        long Step,
+        long KeyRetentionMs,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext
+    );
+
+    private sealed record RegisterJson(
+        string Name,
+        long Last,
+        long Step,
+        long KeyRetentionMs,
+        string Format,
+        string? Period,
+        string YearBegins,
+        bool Chronological,
+        IReadOnlyList<RegisterFormatJson> Formats,
+        IReadOnlyList<PeriodJson> Periods,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RemovedNext
+    );
+
+    private sealed record RegisterFormatJson(string? From, string Format);
+
+    private sealed record PeriodJson(
+        string Period,
+        long Start,
+        long Last,
+        string? LastText,
+        long KeptFrom,
+        long Voids,
+        string? Closed
+    );
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(SequenceListJson))]
+    [JsonSerializable(typeof(RegisterJson))]
+    private sealed partial class SeqJsonContext : JsonSerializerContext;
 }

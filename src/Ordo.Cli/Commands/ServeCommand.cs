@@ -78,8 +78,8 @@ internal static class ServeCommand
                 Add("data", parsed.GetValue(data));
                 Add("bootstrap", parsed.GetValue(bootstrap) ? "true" : null);
                 Add("insecure", parsed.GetValue(insecure) ? "true" : null);
-                Add(SettingDefinitions.LogBackend.Key, parsed.GetValue(backend));
-                Add(SettingDefinitions.EtcdServers.Key, parsed.GetValue(etcd));
+                Add(SettingKeys.Backend, parsed.GetValue(backend));
+                Add(SettingKeys.EtcdServers, parsed.GetValue(etcd));
                 foreach (var (key, value) in parsed.GetValue(set) ?? [])
                 {
                     Add(key, value);

@@ -1,19 +1,19 @@
 using System.CommandLine;
 using System.Text.Json;
-using Ordo.Cli.Api;
+using System.Text.Json.Serialization;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo topic</c>: publishes and reads messages, and looks after topics and their readers.</summary>
-internal static class TopicCommand
+/// <summary><c>ordo topic</c>: publishes and reads messages, and manages topics and their consumers.</summary>
+internal static partial class TopicCommand
 {
-    private const int CreatedStatusCode = 201; // The status of a new topic, and not of one that was there just so.
-
     public static CliCommand Create() =>
         new(
             "topic",
-            "Publishes and reads messages, and looks after topics.",
+            "Publishes and reads messages, and manages topics.",
             "ordo topic publish news \"The shop is open\"",
             "ordo topic read news --follow",
             "ordo topic ls"
@@ -24,45 +24,35 @@ internal static class TopicCommand
             CreateListCommand(),
             CreateNewTopicCommand(),
             CreateShowCommand(),
-            CreateSetRetentionCommand(),
-            CreateSetConsumerOffsetCommand(),
-            CreateSkipMessageCommand(),
-            RemoveSequenceOrTopicCommand.Create(
-                "topic",
-                "its messages",
-                CreateNameArgument(),
-                "Removes a topic with its messages and the places of its readers. Replicas that stand on it begin again with nothing.",
-                "ordo topic rm news"
-            ),
+            CreateSetCommand(),
+            CreateMoveCommand(),
+            CreateSkipCommand(),
+            CreateRemoveCommand(),
         };
 
     private static CliCommand CreateListCommand()
     {
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand("ls", "Lists all topics.", "ordo topic ls", "ordo topic ls --json")
         {
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var response = parsed.CreateApiClient(servers).Send(new ApiRequest("GET", "/v1/topics"));
+            using var client = await servers.ConnectAsync(parsed);
+            var topics = await client.ListTopicsAsync().ToListAsync();
             if (parsed.GetValue(json))
             {
-                Console.Out.WriteLine(response.GetRawText());
+                JsonOutput.Print(new TopicListJson([.. topics.Select(ToJson)]), TopicJsonContext.Default.TopicListJson);
                 return;
             }
 
             var table = new TextTable("name", "first", "last", "bytes");
-            foreach (var topic in response.GetArrayItems("topics"))
+            foreach (var topic in topics)
             {
-                table.AddRow(
-                    topic.GetPropertyDisplayText("name"),
-                    topic.GetPropertyDisplayText("first"),
-                    topic.GetPropertyDisplayText("last"),
-                    topic.GetPropertyDisplayText("bytes")
-                );
+                table.AddRow(topic.Name, $"{topic.FirstOffset}", $"{topic.LastOffset}", $"{topic.SizeInBytes}");
             }
 
             table.WriteToConsole();
@@ -72,88 +62,85 @@ internal static class TopicCommand
 
     private static CliCommand CreateNewTopicCommand()
     {
-        var (name, retention, servers, json) = (
-            CreateNameArgument(),
-            new RetentionOptions(),
-            ServerOption.Create(),
-            CliOptions.JsonOption()
-        );
+        var name = CreateNameArgument();
+        var retention = new RetentionOptions();
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "create",
-            "Creates a topic; creating the same again changes nothing.",
+            "Creates a topic. It also succeeds if the topic exists with the same retention.",
             "ordo topic create news --max-age 7d",
             "ordo topic create news --max-messages 100000 --max-bytes 10000000"
         )
         {
             name,
-            retention.MaxMessagesOption,
-            retention.MaxBytesOption,
-            retention.MaxAgeOption,
-            retention.RequireCheckpointOption,
+            retention.MaxMessages,
+            retention.MaxBytes,
+            retention.MaxAge,
+            retention.RequireCheckpoint,
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var topic = parsed.GetRequiredValue(name);
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(
-                    new ApiRequest("PUT", $"/v1/topics/{topic}") { Body = retention.ToRequestBody(parsed) },
-                    out var status
+            var limits = retention.Parse(parsed);
+            using var client = await servers.ConnectAsync(parsed);
+            var topic = await client
+                .GetTopic(parsed.GetRequiredValue(name))
+                .CreateAsync(
+                    new TopicRetention(
+                        limits.MaxMessages,
+                        limits.MaxBytes,
+                        limits.MaxAge,
+                        limits.RequireCheckpoint ?? false
+                    )
                 );
-            response.PrintAsJsonOrText(
-                parsed.GetValue(json),
-                $"{(status == CreatedStatusCode ? "created" : "exists")} {topic}"
-            );
+            var summary = $"{(topic.AlreadyExisted ? "exists" : "created")} {topic.Name}";
+            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(topic) : summary);
         });
         return command;
     }
 
-    private static CliCommand CreateSetRetentionCommand()
+    private static CliCommand CreateSetCommand()
     {
-        var (name, retention, servers, json) = (
-            CreateNameArgument(),
-            new RetentionOptions(),
-            ServerOption.Create(),
-            CliOptions.JsonOption()
-        );
+        var name = CreateNameArgument();
+        var retention = new RetentionOptions();
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "set",
-            "Changes the limits of a topic that are given, which may let its oldest messages go at once.",
+            "Changes the specified retention limits of a topic. Its oldest messages may be trimmed at once.",
             "ordo topic set news --max-age 2h",
             "ordo topic set news --max-messages 0"
         )
         {
             name,
-            retention.MaxMessagesOption,
-            retention.MaxBytesOption,
-            retention.MaxAgeOption,
-            retention.RequireCheckpointOption,
+            retention.MaxMessages,
+            retention.MaxBytes,
+            retention.MaxAge,
+            retention.RequireCheckpoint,
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(
-                    new ApiRequest("PATCH", $"/v1/topics/{parsed.GetRequiredValue(name)}")
-                    {
-                        Body = retention.ToRequestBody(parsed),
-                    }
-                );
-            PrintTopicDetails(response, parsed.GetValue(json));
+            using var client = await servers.ConnectAsync(parsed);
+            var topic = await client
+                .GetTopic(parsed.GetRequiredValue(name))
+                .UpdateRetentionAsync(retention.Parse(parsed));
+            PrintTopic(topic, parsed.GetValue(json));
         });
         return command;
     }
 
     private static CliCommand CreateShowCommand()
     {
-        var (name, servers, json) = (CreateNameArgument(), ServerOption.Create(), CliOptions.JsonOption());
+        var name = CreateNameArgument();
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "show",
-            "Shows a topic, its limits, and where its readers are.",
+            "Shows a topic, its retention limits and its consumers.",
             "ordo topic show news"
         )
         {
@@ -161,28 +148,28 @@ internal static class TopicCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
-            PrintTopicDetails(
-                parsed
-                    .CreateApiClient(servers)
-                    .Send(new ApiRequest("GET", $"/v1/topics/{parsed.GetRequiredValue(name)}")),
+        command.SetAction(async parsed =>
+        {
+            using var client = await servers.ConnectAsync(parsed);
+            var topic = client.GetTopic(parsed.GetRequiredValue(name));
+            PrintTopic(
+                await topic.GetAsync() ?? throw ClientErrors.NotFound("topic", topic.Name),
                 parsed.GetValue(json)
-            )
-        );
+            );
+        });
         return command;
     }
 
-    private static CliCommand CreateSetConsumerOffsetCommand()
+    private static CliCommand CreateMoveCommand()
     {
-        var (name, consumer, offset) = (
-            CreateNameArgument(),
-            NameArgument.ForConsumer("The consumer, as 'ordo topic read --consumer' names it."),
-            CreateOffsetArgument("The offset that it reads next; 0 forgets the consumer.", min: 0)
-        );
-        var (servers, json) = (ServerOption.Create(), CliOptions.JsonOption());
+        var name = CreateNameArgument();
+        var consumer = NameArgument.ForConsumer("The consumer, as in 'ordo topic read --consumer'.");
+        var offset = CreateOffsetArgument("The offset that the consumer reads next. 0 removes the consumer.", min: 0);
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "move",
-            "Moves a consumer, forth or back.",
+            "Moves a consumer forward or backward.",
             "ordo topic move news mailer 17",
             "ordo topic move news mailer 0"
         )
@@ -193,36 +180,29 @@ internal static class TopicCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
-            var (consumerName, next) = (parsed.GetRequiredValue(consumer), parsed.GetValue(offset));
-            var path = $"/v1/topics/{parsed.GetRequiredValue(name)}/readers/{consumerName}";
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(
-                    next == 0
-                        ? new ApiRequest("DELETE", path)
-                        : new ApiRequest("PUT", path) { Body = $"{{\"next\":{next}}}" }
-                );
-            response.PrintAsJsonOrText(
-                parsed.GetValue(json),
-                next == 0 ? $"forgot {consumerName}" : $"{consumerName} goes on with {next}"
-            );
+            var consumerName = parsed.GetRequiredValue(consumer);
+            var next = parsed.GetValue(offset);
+            using var client = await servers.ConnectAsync(parsed);
+            await client
+                .GetTopic(parsed.GetRequiredValue(name))
+                .SetConsumerOffsetAsync(consumerName, next, allowRewind: next > 0);
+            var summary = next == 0 ? $"forgot {consumerName}" : $"{consumerName} goes on with {next}";
+            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : summary);
         });
         return command;
     }
 
-    private static CliCommand CreateSkipMessageCommand()
+    private static CliCommand CreateSkipCommand()
     {
-        var (name, offset, servers, json) = (
-            CreateNameArgument(),
-            CreateOffsetArgument("The message.", min: 1),
-            ServerOption.Create(),
-            CliOptions.JsonOption()
-        );
+        var name = CreateNameArgument();
+        var offset = CreateOffsetArgument("The offset of the message.", min: 1);
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "skip",
-            "Has replicas leave out a message that they cannot apply. Readers still get it.",
+            "Tells replicas to skip a message that they cannot apply. Other readers still receive it.",
             "ordo topic skip news 17"
         )
         {
@@ -231,53 +211,61 @@ internal static class TopicCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
             var skipped = parsed.GetValue(offset);
-            var response = parsed
-                .CreateApiClient(servers)
-                .Send(new ApiRequest("POST", $"/v1/topics/{parsed.GetRequiredValue(name)}/messages/{skipped}/skip"));
-            response.PrintAsJsonOrText(parsed.GetValue(json), $"replicas leave out {skipped}");
+            using var client = await servers.ConnectAsync(parsed);
+            await client.GetTopic(parsed.GetRequiredValue(name)).SkipAsync(skipped);
+            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"replicas leave out {skipped}");
         });
         return command;
     }
 
-    private static void PrintTopicDetails(JsonElement topic, bool json)
+    private static CliCommand CreateRemoveCommand() =>
+        RemoveSequenceOrTopicCommand.Create(
+            "topic",
+            "its messages",
+            CreateNameArgument(),
+            "Removes a topic with its messages and consumers. Replicas of the topic restart with an empty state.",
+            "ordo topic rm news",
+            (client, name) => client.GetTopic(name).RemoveAsync()
+        );
+
+    private static void PrintTopic(TopicInfo topic, bool json)
     {
+        var output = Console.Out;
         if (json)
         {
-            Console.Out.WriteLine(topic.GetRawText());
+            output.WriteLine(FormatJson(topic));
             return;
         }
 
-        foreach (var name in new[] { "name", "id", "first", "last", "bytes", "checkpoint" })
+        var retention = topic.Retention;
+        var maxAge = retention.MaxAge is { } age ? DurationOption.Format((long)age.TotalMilliseconds) : "none";
+        output.WriteLine($"name: {topic.Name}");
+        output.WriteLine($"id: {topic.Id}");
+        output.WriteLine($"first: {topic.FirstOffset}");
+        output.WriteLine($"last: {topic.LastOffset}");
+        output.WriteLine($"bytes: {topic.SizeInBytes}");
+        output.WriteLine($"checkpoint: {topic.CheckpointOffset}");
+        output.WriteLine($"max messages: {FormatLimit(retention.MaxMessages)}");
+        output.WriteLine($"max bytes: {FormatLimit(retention.MaxBytes)}");
+        output.WriteLine($"max age: {maxAge}");
+        if (retention.RequireCheckpoint)
         {
-            Console.Out.WriteLine($"{name}: {topic.GetPropertyDisplayText(name)}");
+            output.WriteLine("only covered: no message goes before a checkpoint stands for it");
         }
 
-        var retention = topic.GetRequiredProperty("limits", JsonValueKind.Object);
-        Console.Out.WriteLine(
-            $"max messages: {(retention.GetRequiredInt64("maxMessages") is > 0 and var messages ? messages : "none")}"
-        );
-        Console.Out.WriteLine(
-            $"max bytes: {(retention.GetRequiredInt64("maxBytes") is > 0 and var bytes ? bytes : "none")}"
-        );
-        Console.Out.WriteLine(
-            $"max age: {(retention.GetRequiredInt64("maxAgeMs") is > 0 and var maxAgeMs ? DurationOption.Format(maxAgeMs) : "none")}"
-        );
-        if (
-            retention.TryGetProperty("onlyCovered", out var requireCheckpoint)
-            && requireCheckpoint.ValueKind == JsonValueKind.True
-        )
+        foreach (var (consumer, next) in SortConsumers(topic))
         {
-            Console.Out.WriteLine("only covered: no message goes before a checkpoint stands for it");
-        }
-
-        foreach (var consumer in topic.GetRequiredProperty("readers", JsonValueKind.Object).EnumerateObject())
-        {
-            Console.Out.WriteLine($"reader {consumer.Name}: goes on with {consumer.Value}");
+            output.WriteLine($"reader {consumer}: goes on with {next}");
         }
     }
+
+    private static string FormatLimit(long? limit) => limit is null ? "none" : $"{limit}";
+
+    private static SortedDictionary<string, long> SortConsumers(TopicInfo topic) =>
+        new(topic.ConsumerOffsets.ToDictionary(), StringComparer.Ordinal);
 
     private static Argument<string> CreateNameArgument() => NameArgument.ForTopic("The topic.");
 
@@ -289,48 +277,82 @@ internal static class TopicCommand
             CustomParser = result => CliOptions.ParseInteger(result, "OFFSET", min, long.MaxValue) ?? 0,
         };
 
-    /// <summary>The options that say what lets a topic's oldest messages go.</summary>
+    private static string FormatJson(TopicInfo topic) =>
+        JsonOutput.Format(ToJson(topic), TopicJsonContext.Default.TopicJson);
+
+    private static TopicJson ToJson(TopicInfo topic)
+    {
+        var retention = topic.Retention;
+        var limits = new LimitsJson(
+            retention.MaxMessages ?? 0,
+            retention.MaxBytes ?? 0,
+            (long)(retention.MaxAge?.TotalMilliseconds ?? 0),
+            retention.RequireCheckpoint
+        );
+        return new TopicJson(
+            topic.Name,
+            topic.Id,
+            topic.FirstOffset,
+            topic.LastOffset,
+            topic.SizeInBytes,
+            limits,
+            topic.CheckpointOffset,
+            SortConsumers(topic)
+        );
+    }
+
     private sealed class RetentionOptions
     {
-        public Option<long?> MaxMessagesOption { get; } =
+        public Option<long?> MaxMessages { get; } =
             CliOptions.IntegerOption(
                 "--max-messages",
-                "How many messages are kept; 0 for any number.",
+                "The number of messages to retain. 0 means no limit.",
                 0,
                 long.MaxValue
             );
 
-        public Option<long?> MaxBytesOption { get; } =
+        public Option<long?> MaxBytes { get; } =
             CliOptions.IntegerOption(
                 "--max-bytes",
-                "How many bytes of messages are kept; 0 for any number.",
+                "The number of bytes to retain. 0 means no limit.",
                 0,
                 long.MaxValue
             );
 
-        public Option<long?> MaxAgeOption { get; } = DurationOption.ForMaxMessageAge("How long a message is kept.");
+        public Option<long?> MaxAge { get; } = DurationOption.ForMaxMessageAge("How long a message is retained.");
 
-        public Option<bool?> RequireCheckpointOption { get; } =
+        public Option<bool?> RequireCheckpoint { get; } =
             new("--require-checkpoint")
             {
-                Description = "Whether no message goes before a checkpoint stands for it, as replicas need it.",
+                Description = "Retain each message until a checkpoint covers it. Replicas need this.",
             };
 
-        /// <summary>Those that are given, as the API takes them.</summary>
-        public string ToRequestBody(ParseResult parsed)
-        {
-            (string Name, object? Value)[] retention =
-            [
-                ("maxMessages", parsed.GetValue(MaxMessagesOption)),
-                ("maxBytes", parsed.GetValue(MaxBytesOption)),
-                ("maxAgeMs", parsed.GetValue(MaxAgeOption)),
-                ("onlyCovered", parsed.GetValue(RequireCheckpointOption)),
-            ];
-            return JsonSerializer.Serialize(
-                retention
-                    .Where(setting => setting.Value is not null)
-                    .ToDictionary(setting => setting.Name, setting => setting.Value)
-            );
-        }
+        public TopicRetentionUpdate Parse(ParseResult parsed) =>
+            new()
+            {
+                MaxMessages = parsed.GetValue(MaxMessages),
+                MaxBytes = parsed.GetValue(MaxBytes),
+                MaxAge = DurationOption.ToTimeSpan(parsed.GetValue(MaxAge)),
+                RequireCheckpoint = parsed.GetValue(RequireCheckpoint),
+            };
     }
+
+    private sealed record TopicListJson(IReadOnlyList<TopicJson> Topics);
+
+    private sealed record TopicJson(
+        string Name,
+        ulong Id,
+        long First,
+        long Last,
+        long Bytes,
+        LimitsJson Limits,
+        long Checkpoint,
+        IReadOnlyDictionary<string, long> Readers
+    );
+
+    private sealed record LimitsJson(long MaxMessages, long MaxBytes, long MaxAgeMs, bool OnlyCovered);
+
+    [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]
+    [JsonSerializable(typeof(TopicListJson))]
+    private sealed partial class TopicJsonContext : JsonSerializerContext;
 }

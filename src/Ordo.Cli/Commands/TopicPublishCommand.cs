@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text;
-using Ordo.Cli.Api;
+using Ordo.Cli.Clients;
 using Ordo.Cli.Topics;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
@@ -14,105 +15,145 @@ internal static class TopicPublishCommand
 {
     public static CliCommand Create()
     {
-        var name = NameArgument.ForTopic("The topic; it is created when there is none.");
+        var name = NameArgument.ForTopic("The topic. It is created if it does not exist.");
         var text = new Argument<string?>("text")
         {
             Description =
-                "The message. Without it, each line of standard input is one, without its end (\\n or \\r\\n).",
+                "The message. By default, each line of standard input is a message, without its \\n or \\r\\n.",
             HelpName = "TEXT",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var key = new Option<string>("--key")
         {
             Description =
-                "The same key publishes once within 7 days, however often the call is repeated. Of standard input, line N has the key KEY-N, and each line a request of its own.",
+                "An idempotency key. Repeating the command with the same key within 7 days publishes nothing new. "
+                + "Line N of standard input is sent on its own, with the key KEY-N.",
             HelpName = "KEY",
             CustomParser = CliOptions.CreateValidatingParser(IdempotencyKeyRules.Validate),
         };
         var contentType = new Option<string>("--type")
         {
-            Description = "What the messages are, such as application/json; nothing is said when it is not given.",
+            Description = "The content type of the messages, such as application/json. Default: none.",
             HelpName = "TYPE",
             CustomParser = CliOptions.CreateValidatingParser(TopicRules.ValidateContentType),
         };
-        var servers = ServerOption.Create();
+        var expectOffset = CliOptions.IntegerOption(
+            "--expect-offset",
+            "Publish only if the message gets this offset. Further lines of standard input must get the next offsets.",
+            1,
+            long.MaxValue
+        );
+        var servers = new ServerOption();
         var command = new CliCommand(
             "publish",
-            "Publishes a message, or one for each line of standard input, and prints its offset. Each counts once, although it is sent again when an answer is lost.",
+            "Publishes a message, or one for each line of standard input, and prints the offsets. "
+                + "If a response is lost, the retry does not publish a duplicate.",
             "ordo topic publish news \"The shop is open\"",
             "ordo topic publish news --type application/json < events.jsonl",
-            "ordo topic publish news \"Order 4711 is paid\" --key paid-4711"
+            "ordo topic publish news \"Order 4711 is paid\" --key paid-4711",
+            "ordo topic publish news \"The third message\" --expect-offset 3"
         )
         {
             name,
             text,
             key,
             contentType,
+            expectOffset,
             servers,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
+            using var client = await servers.ConnectAsync(parsed);
             var publisher = new Publisher(
-                parsed.CreateApiClient(servers),
-                parsed.GetRequiredValue(name),
-                parsed.GetValue(contentType) ?? ""
+                client.GetTopic(parsed.GetRequiredValue(name)),
+                parsed.GetValue(contentType) ?? "",
+                parsed.GetValue(expectOffset)
             );
             if (parsed.GetValue(text) is { } message)
             {
-                Console.Out.WriteLine(publisher.Publish(Encoding.UTF8.GetBytes(message), parsed.GetValue(key)));
+                var offsets = await publisher.PublishAsync([Encoding.UTF8.GetBytes(message)], parsed.GetValue(key));
+                Console.Out.WriteLine(offsets.First);
             }
             else
             {
-                publisher.PublishLines(Console.OpenStandardInput(), parsed.GetValue(key));
+                await publisher.PublishLinesAsync(Console.OpenStandardInput(), parsed.GetValue(key));
             }
         });
         return command;
     }
 
-    private sealed class Publisher(ApiClient client, string topic, string contentType)
+    private sealed class Publisher(ITopic topic, string contentType, long? firstExpectedOffset)
     {
+        private long? _expectedOffset = firstExpectedOffset;
         private bool _isOutputClosed;
 
-        public long Publish(ReadOnlyMemory<byte> bytes, string? key, string query = "") =>
-            client
-                .SendWithIdempotencyKey(
-                    new ApiRequest("POST", $"/v1/topics/{topic}/messages{query}")
-                    {
-                        IdempotencyKey = key,
-                        Body = new ApiBody(bytes, contentType),
-                    },
-                    out _
-                )
-                .GetRequiredInt64("offset");
-
-        public void PublishLines(Stream input, string? key)
+        public async Task<IdRange> PublishAsync(IEnumerable<ReadOnlyMemory<byte>> messages, string? userKey)
         {
-            // What is sent together depends on the moment, so a key that is to mean the same another time can only be
-            // that of one line.
+            var key = userKey ?? ClientErrors.NewIdempotencyKey();
+            try
+            {
+                var offsets = await topic.PublishAsync(
+                    [.. messages.Select(data => new NewMessage(data, contentType))],
+                    key,
+                    expectedOffset: _expectedOffset
+                );
+                _expectedOffset += offsets.Count;
+                return offsets;
+            }
+            catch (OrdoOutcomeUnknownException failure) when (userKey is null)
+            {
+                throw ClientErrors.WithGeneratedKey(failure, key);
+            }
+        }
+
+        public async Task PublishLinesAsync(Stream input, string? key)
+        {
+            // How lines are batched depends on timing. A key must mean the same in the next run, so it covers one line.
             var batches = new LineBatchReader(input, key is null ? TopicRules.MaxMessagesPerPublish : 1);
-            var output = StandardOutput.OpenBuffered(); // Each batch is flushed.
+            var output = StandardOutput.OpenBuffered();
             for (long line = 1; batches.ReadBatch(out var lineCount) is var text && lineCount > 0; line += lineCount)
             {
-                var message = TrimLineEnding(text);
-                if (lineCount == 1 && TopicRules.ValidateMessageSize(message.Length) is { } error)
+                // Only the first line of a batch can be too long, because a long line ends the batch.
+                var messages = SplitLines(text);
+                if (TopicRules.ValidateMessageSize(messages[0].Length) is { } error)
                 {
                     throw new CommandException($"Line {line}: {error} The lines before it are published.");
                 }
 
-                var first =
-                    lineCount > 1
-                        ? Publish(text, null, "?lines=true")
-                        : Publish(message, key is null ? null : $"{key}-{line}");
-                PrintOffsets(output, first, lineCount);
+                PrintOffsets(output, await PublishAsync(messages, key is null ? null : $"{key}-{line}"));
             }
         }
 
-        /// <summary>Nobody need read the offsets: that is no reason to leave out messages.</summary>
-        private void PrintOffsets(TextWriter output, long first, int count)
+        /// <summary>Splits a text into lines without their endings. The last line may have no ending.</summary>
+        private static List<ReadOnlyMemory<byte>> SplitLines(ReadOnlyMemory<byte> text)
         {
+            var lines = new List<ReadOnlyMemory<byte>>();
+            while (text.Span.IndexOf((byte)'\n') is >= 0 and var end)
+            {
+                var line = text[..end];
+                lines.Add(line.Span.EndsWith("\r"u8) ? line[..^1] : line);
+                text = text[(end + 1)..];
+            }
+
+            if (!text.IsEmpty)
+            {
+                lines.Add(text);
+            }
+
+            return lines;
+        }
+
+        /// <summary>Prints the offsets. Publishing continues even if nobody reads them.</summary>
+        private void PrintOffsets(TextWriter output, IdRange offsets)
+        {
+            if (_isOutputClosed)
+            {
+                return;
+            }
+
             try
             {
-                for (var offset = first; offset < first + count && !_isOutputClosed; offset++)
+                foreach (var offset in offsets)
                 {
                     output.WriteLine(offset);
                 }
@@ -124,10 +165,5 @@ internal static class TopicPublishCommand
                 _isOutputClosed = true;
             }
         }
-
-        private static ReadOnlyMemory<byte> TrimLineEnding(ReadOnlyMemory<byte> line) =>
-            line.Span.EndsWith("\r\n"u8) ? line[..^2]
-            : line.Span.EndsWith("\n"u8) ? line[..^1]
-            : line;
     }
 }

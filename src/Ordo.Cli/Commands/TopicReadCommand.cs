@@ -1,19 +1,29 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using Ordo.Cli.Api;
+using System.Text.Json.Serialization;
+using System.Text.Unicode;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Primitives;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>
-/// <c>ordo topic read NAME</c>: prints the messages of a topic, one in a line, and with <c>--follow</c> those that
-/// come.
-/// </summary>
-internal static class TopicReadCommand
+/// <summary><c>ordo topic read NAME</c>: prints the messages of a topic, one per line.</summary>
+internal static partial class TopicReadCommand
 {
-    private static readonly TimeSpan TopicCreationPollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LongPollTime = TimeSpan.FromSeconds(4);
+
+    // The last one is what curl sends by default.
+    private static readonly string[] TextMediaTypes =
+    [
+        "",
+        "application/json",
+        "application/xml",
+        "application/x-www-form-urlencoded",
+    ];
 
     public static CliCommand Create()
     {
@@ -24,7 +34,11 @@ internal static class TopicReadCommand
                 "The offset to begin with, or the 'cursor' that --json printed with a message. Unlike an offset, "
                 + "a cursor is rejected if the topic was recreated or restored. Default: the first retained message.",
             HelpName = "OFFSET|CURSOR",
-            CustomParser = CliOptions.CreateValidatingParser(ValidateFromOption),
+            CustomParser = CliOptions.CreateValidatingParser(static text =>
+                ParseCursor(text) is null
+                    ? $"Use an offset from 1 to {long.MaxValue}, or a cursor that --json printed."
+                    : null
+            ),
         };
         var follow = new Option<bool>("--follow")
         {
@@ -33,15 +47,17 @@ internal static class TopicReadCommand
         var consumer = new Option<string>("--consumer")
         {
             Description =
-                "A name under which the place is kept: the next call with it goes on behind what this one printed, whoever read it. Two at once with one name both get everything.",
+                "Store the offset in the cluster under this name. The next read with the name continues after the "
+                + "messages that this one printed. Concurrent reads with the same name each get all messages.",
             HelpName = "NAME",
             CustomParser = CliOptions.CreateValidatingParser(NameArgument.ValidateConsumerName),
         };
-        var servers = ServerOption.Create();
+        var servers = new ServerOption();
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "read",
-            "Prints the messages of a topic: offset, tab and text, one in a line; what is no text in base64. With --json a line is an object, in which such a message has base64 in place of data.",
+            "Prints one line per message: its offset, a tab and its text. Binary data is printed in base64. "
+                + "With --json, each line is an object with either 'data' or 'base64'.",
             "ordo topic read news",
             "ordo topic read news --from 17 --follow",
             "ordo topic read news --consumer mailer --json"
@@ -54,127 +70,158 @@ internal static class TopicReadCommand
             servers,
             json,
         };
-        command.SetAction(parsed =>
+        command.SetAction(async parsed =>
         {
             var options = new ReadOptions(
-                parsed.GetRequiredValue(name),
+                ParseCursor(parsed.GetValue(from)) ?? default,
                 parsed.GetValue(follow),
                 parsed.GetValue(consumer),
                 parsed.GetValue(json)
             );
-            ReadAndPrintMessages(parsed.CreateApiClient(servers), options, parsed.GetValue(from));
+            using var client = await servers.ConnectAsync(parsed);
+            await PrintMessagesAsync(client.GetTopic(parsed.GetRequiredValue(name)), options);
         });
         return command;
     }
 
-    /// <summary>
-    /// Reads page by page. Each request says where it goes on, so it does not matter which member answers it.
-    /// </summary>
-    private static void ReadAndPrintMessages(ApiClient client, ReadOptions options, string? from)
+    /// <summary>Reads page by page. Each request has a cursor, so it does not matter which member answers.</summary>
+    private static async Task PrintMessagesAsync(ITopic topic, ReadOptions options)
     {
-        var topic = FetchOrWaitForTopicInfo(
-            client,
-            options.TopicName,
-            waitForTopic: options.Follow && from is null or "1"
-        );
-        var last = topic.GetRequiredInt64("last");
-        if (long.TryParse(from, CultureInfo.InvariantCulture, out var offset))
-        {
-            from = $"{topic.GetRequiredInt64("id")}-{offset - 1}"; // A cursor names the topic and the last offset that was read.
-        }
+        var waitsForTopic = options is { Follow: true, From: { TopicId: 0, Offset: <= 1 } };
+        var info = await topic.GetAsync()
+            ?? (waitsForTopic ? await WaitForTopicAsync(topic) : throw ClientErrors.NotFound("topic", topic.Name));
 
-        using var output = StandardOutput.OpenBuffered();
-        var request = options.CreateRequest(from);
-        var (hasRead, isDone) = (false, false);
-        while (!isDone)
-        {
-            if (TrySendRequest(client, request, retryIfUnavailable: options.Follow && hasRead) is not { } page)
+        // The topic ID makes the read fail if the topic is recreated in the meantime.
+        var cursor = options.From is { TopicId: 0, Offset: > 0 }
+            ? options.From with
             {
-                continue;
+                TopicId = info.Id,
             }
-
-            var messages = page.GetArrayItems("messages").ToList();
-            messages.ForEach(message =>
-                output.WriteLine(options.PrintAsJson ? message.GetRawText() : FormatMessage(message))
-            );
-            output.Flush();
-            request = options.CreateRequest(page.GetPropertyDisplayText("cursor"));
-            hasRead = true;
-            isDone = !options.Follow && (messages.Count == 0 || page.GetRequiredInt64("next") > last);
-        }
-
-        if (options.ConsumerName is not null)
-        {
-            client.Send(request); // It keeps the place; what comes with the answer is for the next call.
-        }
-    }
-
-    private static JsonElement FetchOrWaitForTopicInfo(ApiClient client, string name, bool waitForTopic)
-    {
-        for (var isFirstAttempt = true; ; isFirstAttempt = false)
+            : options.From;
+        var wait = options.Follow ? LongPollTime : TimeSpan.Zero;
+        using var output = StandardOutput.OpenBuffered();
+        var hasRead = false;
+        var isDone = false;
+        while (!isDone)
         {
             try
             {
-                var request = new ApiRequest("GET", $"/v1/topics/{name}");
-                if (TrySendRequest(client, request, retryIfUnavailable: !isFirstAttempt) is { } topic)
-                {
-                    return topic;
-                }
+                var page = await topic.ReadPageAsync(cursor, wait: wait, consumer: options.Consumer);
+                PrintPage(output, page, options.PrintAsJson);
+                cursor = page.NextCursor;
+                hasRead = true;
+                isDone = !options.Follow && (page.Messages.Count == 0 || cursor.Offset > info.LastOffset);
             }
-            catch (RequestRejectedException rejected) when (waitForTopic && rejected.ErrorCode == "topic-not-found")
+            catch (OrdoUnavailableException failure) when (options.Follow && hasRead)
             {
-                if (isFirstAttempt)
-                {
-                    StandardError.WriteLine($"The topic '{name}' does not exist yet. Waiting for it.");
-                }
+                await ReportOutageAsync(failure);
+            }
+        }
 
-                Thread.Sleep(TopicCreationPollInterval);
+        if (options.Consumer is not null)
+        {
+            // Reading at the cursor stores it. A message in this page is left for the next run.
+            await topic.ReadPageAsync(cursor, maxCount: 1, consumer: options.Consumer);
+        }
+    }
+
+    private static async Task<TopicInfo> WaitForTopicAsync(ITopic topic)
+    {
+        StandardError.WriteLine($"The topic '{topic.Name}' does not exist yet. Waiting for it.");
+        while (true)
+        {
+            await Task.Delay(PollInterval);
+            try
+            {
+                if (await topic.GetAsync() is { } info)
+                {
+                    return info;
+                }
+            }
+            catch (OrdoUnavailableException failure)
+            {
+                await ReportOutageAsync(failure);
             }
         }
     }
 
-    private static string? ValidateFromOption(string? text)
+    /// <summary>A cluster that has answered before may come back, so following continues after an outage.</summary>
+    private static Task ReportOutageAsync(OrdoUnavailableException failure)
     {
-        var isValid = text?.Split('-') switch
-        {
-            [var offset] => IsNumber(offset, min: 1),
-            [var topic, var offset] => IsNumber(topic, min: 1) && IsNumber(offset, min: 0),
-            _ => false,
-        };
-        return isValid ? null : $"Use an offset from 1 to {long.MaxValue}, or a cursor that --json printed.";
-
-        static bool IsNumber(string digits, long min) =>
-            long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= min;
+        StandardError.WriteLine(ClientErrors.GetMessage(failure));
+        return Task.Delay(PollInterval);
     }
 
-    /// <summary>Sends a request; null when no member answered and another attempt is due.</summary>
-    private static JsonElement? TrySendRequest(ApiClient client, ApiRequest request, bool retryIfUnavailable)
+    private static void PrintPage(TextWriter output, TopicMessagePage page, bool json)
     {
-        try
+        foreach (var message in page.Messages.Select(ToJson))
         {
-            return client.Send(request);
-        }
-        catch (UnavailableException failure) when (retryIfUnavailable)
-        {
-            StandardError.WriteLine(failure.Message); // A cluster that has answered before may do so again.
-            return null;
-        }
-    }
-
-    private static string FormatMessage(JsonElement message) =>
-        $"{message.GetPropertyDisplayText("offset")}\t{LineSanitizer.Sanitize(message.GetPropertyDisplayText(message.TryGetProperty("data", out _) ? "data" : "base64"))}";
-
-    private sealed record ReadOptions(string TopicName, bool Follow, string? ConsumerName, bool PrintAsJson)
-    {
-        private const string LongPollTimeout = "4s"; // Less than the client gives a server to answer.
-
-        public ApiRequest CreateRequest(string? from) =>
-            new(
-                "GET",
-                $"/v1/topics/{TopicName}/messages?limit=1000"
-                    + (from is null ? "" : $"&from={from}")
-                    + (Follow ? $"&wait={LongPollTimeout}" : "")
-                    + (ConsumerName is null ? "" : $"&consumer={ConsumerName}")
+            output.WriteLine(
+                json
+                    ? JsonOutput.Format(message, MessageJsonContext.Default.MessageJson)
+                    : $"{message.Offset}\t{LineSanitizer.Sanitize(message.Data ?? message.Base64!)}"
             );
+        }
+
+        output.Flush();
     }
+
+    /// <summary>
+    /// Parses an offset, or a cursor in the form of the REST API: the topic ID, a hyphen, and the last offset that was
+    /// read. Returns null for anything else.
+    /// </summary>
+    private static TopicCursor? ParseCursor(string? text)
+    {
+        return text?.Split('-').Select(ParseNumber).ToArray() switch
+        {
+            [> 0 and var offset] => new TopicCursor(offset),
+            [> 0 and var topicId, >= 0 and < long.MaxValue and var last] => new TopicCursor(last + 1, (ulong)topicId),
+            _ => null,
+        };
+
+        static long ParseNumber(string digits) =>
+            long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
+    }
+
+    private static bool IsText(TopicMessage message)
+    {
+        var mediaType = message.ContentType.Split(';', 2)[0].TrimEnd();
+        var isTextType =
+            mediaType.StartsWith("text/", StringComparison.OrdinalIgnoreCase)
+            || mediaType.EndsWith("+json", StringComparison.OrdinalIgnoreCase)
+            || mediaType.EndsWith("+xml", StringComparison.OrdinalIgnoreCase)
+            || TextMediaTypes.Contains(mediaType, StringComparer.OrdinalIgnoreCase);
+        return isTextType && Utf8.IsValid(message.Data.Span);
+    }
+
+    private static MessageJson ToJson(TopicMessage message)
+    {
+        var isText = IsText(message);
+        return new MessageJson(
+            message.Offset,
+            JsonOutput.FormatTime(message.Timestamp),
+            message.ContentType,
+            Data: isText ? message.Text : null,
+            Base64: isText ? null : Convert.ToBase64String(message.Data.Span),
+            Cursor: $"{message.TopicId}-{message.Offset}"
+        );
+    }
+
+    private sealed record ReadOptions(TopicCursor From, bool Follow, string? Consumer, bool PrintAsJson);
+
+    private sealed record MessageJson(
+        long Offset,
+        string? Time,
+        string Type,
+        string? Data,
+        string? Base64,
+        string Cursor
+    );
+
+    [JsonSourceGenerationOptions(
+        JsonSerializerDefaults.Web,
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
+    )]
+    [JsonSerializable(typeof(MessageJson))]
+    private sealed partial class MessageJsonContext : JsonSerializerContext;
 }

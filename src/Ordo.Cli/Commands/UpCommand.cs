@@ -49,6 +49,11 @@ internal static class UpCommand
             Description = "The etcd that orders in a new cluster.",
             HelpName = "HOST:PORT,...",
         };
+        var etcdPrefix = new Option<string?>("--etcd-prefix")
+        {
+            Description = "The key prefix of a new cluster in etcd; ordo/ by default. Each cluster needs its own.",
+            HelpName = "PREFIX",
+        };
         backend.AcceptOnlyFromAmong("raft", "etcd");
         var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
         var restart = new Option<bool>("--restart") { Description = "Start a member again when it ends by itself." };
@@ -69,6 +74,7 @@ internal static class UpCommand
             basePort,
             backend,
             etcd,
+            etcdPrefix,
             processes,
             restart,
             json,
@@ -85,21 +91,23 @@ internal static class UpCommand
 
             if (
                 parsed.GetValue(etcd) is { } servers
-                && !(servers.Trim(',', ' ').Length > 0 && SettingDefinitions.EtcdServers.IsValidValue(servers))
+                && !(servers.Trim(',', ' ').Length > 0 && Settings.Get(SettingKeys.EtcdServers).Accepts(servers))
             )
             {
                 throw new CommandException(
-                    $"--etcd is '{servers}'; allowed: {SettingDefinitions.EtcdServers.AllowedValuesText}.",
+                    $"--etcd is '{servers}'; allowed: {Settings.Get(SettingKeys.EtcdServers).AllowedValues}.",
                     CommandException.UsageExitCode
                 );
             }
 
+            ValidateEtcdPrefix(parsed.GetValue(etcdPrefix), hasEtcd: parsed.GetValue(etcd) is not null);
             using var folder = LocalClusterDirectory.OpenOrCreate(
                 parsed.GetRequiredValue(data),
                 (int?)parsed.GetValue(members),
                 (int?)parsed.GetValue(basePort),
                 (int?)parsed.GetValue(voters),
-                parsed.GetValue(etcd)
+                parsed.GetValue(etcd),
+                parsed.GetValue(etcdPrefix)
             );
             var directory = Path.GetDirectoryName(folder.ConfigPath)!;
             IClusterEventReporter reporter = parsed.GetValue(json)
@@ -113,6 +121,31 @@ internal static class UpCommand
             );
         });
         return command;
+    }
+
+    private static void ValidateEtcdPrefix(string? prefix, bool hasEtcd)
+    {
+        if (prefix is null)
+        {
+            return;
+        }
+
+        if (!hasEtcd)
+        {
+            throw new CommandException(
+                "--etcd-prefix requires --backend etcd and --etcd HOST:PORT.",
+                CommandException.UsageExitCode
+            );
+        }
+
+        var setting = Settings.Get(SettingKeys.EtcdPrefix);
+        if (prefix.Length == 0 || !setting.Accepts(prefix))
+        {
+            throw new CommandException(
+                $"--etcd-prefix is '{prefix}'; allowed: {setting.AllowedValues}.",
+                CommandException.UsageExitCode
+            );
+        }
     }
 
     private static async Task RunAsync(

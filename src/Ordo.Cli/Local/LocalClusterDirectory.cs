@@ -41,13 +41,15 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     /// <param name="basePort">The base of the ports; null for what is there, or 7400.</param>
     /// <param name="voters">How many members of a new cluster vote, the first ones; null for all.</param>
     /// <param name="etcd">The servers of the etcd that orders for a new cluster; null when its members do that.</param>
+    /// <param name="etcdPrefix">The key prefix of a new cluster in that etcd; null for the default.</param>
     /// <exception cref="CommandException">It cannot be used, or holds a cluster of another kind.</exception>
     public static LocalClusterDirectory OpenOrCreate(
         string directory,
         int? members,
         int? basePort,
         int? voters = null,
-        string? etcd = null
+        string? etcd = null,
+        string? etcdPrefix = null
     )
     {
         try
@@ -60,7 +62,16 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             }
 
             var disk = PosixDisk.CreateDirectory(directory);
-            return OpenOrCreateUnderLock(disk, path, members, basePort, voters, etcd, StorageLock.Acquire(disk));
+            return OpenOrCreateUnderLock(
+                disk,
+                path,
+                members,
+                basePort,
+                voters,
+                etcd,
+                etcdPrefix,
+                StorageLock.Acquire(disk)
+            );
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -84,6 +95,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         int? basePort,
         int? voters,
         string? etcd,
+        string? etcdPrefix,
         StorageLock storageLock
     )
     {
@@ -92,7 +104,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (
                 Directory
                     .EnumerateDirectories(Path.GetDirectoryName(path)!)
-                    .FirstOrDefault(PendingRestore.ExistsInDirectory) is
+                    .FirstOrDefault(DataDirectories.HasPendingRestore) is
                 { } unfinished
             )
             {
@@ -116,10 +128,24 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
                 );
             }
 
+            if (
+                cluster is not null
+                && etcdPrefix is not null
+                && etcdPrefix != ServerConfiguration.ReadFileWithoutOverrides(path).EtcdPrefix
+            )
+            {
+                throw new CommandException(
+                    $"'{path}' describes a cluster with another prefix in etcd. "
+                        + "Leave --etcd-prefix out, or give another --data.",
+                    CommandException.UsageExitCode
+                );
+            }
+
             ClusterPorts.EnsureFree((cluster ?? BuildClusterFileFromOptions(members, basePort)).Members);
             return new LocalClusterDirectory(
                 path,
-                cluster ?? Bootstrap(disk, path, BuildClusterFileFromOptions(members, basePort), voters, etcd),
+                cluster
+                    ?? Bootstrap(disk, path, BuildClusterFileFromOptions(members, basePort), voters, etcd, etcdPrefix),
                 storageLock
             );
         }
@@ -155,7 +181,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
                 return false;
             }
 
-            using var opened = MemberDirectory.Open(directory, new MemberId(member.Id));
+            using var opened = DataDirectories.Open(directory, new MemberId(member.Id));
             return !opened.Identity.HasEverStarted;
         });
 
@@ -210,17 +236,24 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     }
 
     /// <summary>The file is written last: as long as it is missing, nothing was ever ordered here.</summary>
-    private static ClusterFile Bootstrap(PosixDisk disk, string path, ClusterFile cluster, int? voters, string? etcd)
+    private static ClusterFile Bootstrap(
+        PosixDisk disk,
+        string path,
+        ClusterFile cluster,
+        int? voters,
+        string? etcd,
+        string? etcdPrefix
+    )
     {
         if (etcd is null)
         {
-            MemberDirectory.BootstrapClusterDirectories(
+            DataDirectories.BootstrapCluster(
                 cluster.Members.ToDictionary(member => member.Id, member => ClusterFile.GetDataDirectory(path, member)),
                 voters
             );
         }
 
-        cluster.Save(path, etcd);
+        cluster.Save(path, etcd, etcdPrefix);
         disk.FlushDirectory();
         return cluster;
     }

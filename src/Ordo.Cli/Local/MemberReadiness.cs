@@ -1,24 +1,43 @@
-using Ordo.Cli.Api;
+using Grpc.Core;
+using Grpc.Health.V1;
+using Grpc.Net.Client;
+using Ordo.Cli.Clients;
 using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>Asks members whether they are ready.</summary>
+/// <summary>Waits for local members with the standard gRPC health check, which needs no credentials.</summary>
 internal static class MemberReadiness
 {
-    private static readonly ApiRequest ReadinessRequest = new("GET", "/health/ready");
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
     public static async Task WaitUntilReadyAsync(ClusterFileMember member, CancellationToken stop)
     {
         var server = new ApiServerAddress(member.Address, member.ApiPort);
-        while (
-            await Task.Run(() => HttpExchange.Send(server, ReadinessRequest, RequestTimeout), stop).WaitAsync(stop)
-                is not { Response.IsSuccess: true }
-        )
+        while (!await IsReadyAsync(server, stop))
         {
             await Task.Delay(PollInterval, stop);
+        }
+    }
+
+    private static async Task<bool> IsReadyAsync(ApiServerAddress server, CancellationToken stop)
+    {
+        // Each attempt has its own channel, because a channel waits a second or more before it reconnects.
+        using var handler = new SocketsHttpHandler { UseProxy = false };
+        using var channel = GrpcChannel.ForAddress(server.Url, new GrpcChannelOptions { HttpHandler = handler });
+        try
+        {
+            var health = await new Health.HealthClient(channel).CheckAsync(
+                new HealthCheckRequest(),
+                deadline: DateTime.UtcNow + RequestTimeout,
+                cancellationToken: stop
+            );
+            return health.Status == HealthCheckResponse.Types.ServingStatus.Serving;
+        }
+        catch (RpcException)
+        {
+            return false;
         }
     }
 }

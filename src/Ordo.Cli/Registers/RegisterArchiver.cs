@@ -1,75 +1,85 @@
-using System.Globalization;
-using Ordo.Cli.Api;
+using Ordo.Cli.Clients;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.Storage;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary>Writes the numbers of a register to a new file, and has them removed once they are on the disk.</summary>
-internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServerAddress> servers, string sequence)
+/// <summary>Writes the entries of a register to a new file, and removes them once the file is durable.</summary>
+internal static class RegisterArchiver
 {
     private const int MaxAttempts = 3;
 
-    /// <summary>Archives all numbers, or those of one period, and gives a line that says what was done.</summary>
-    /// <remarks>A number that is voided while they are written has all of it done again: nothing is removed that the
-    /// file has otherwise.</remarks>
-    /// <exception cref="CommandException">Nothing was removed, or nobody knows; the line says which.</exception>
-    public async Task<string> ExportAndRemoveNumbersAsync(string? period, string file, CancellationToken stop)
+    /// <summary>Archives all entries, or those of one period, and returns a line that describes the result.</summary>
+    /// <remarks>
+    /// If a number is voided after it was written, the cluster rejects the removal, and everything starts again. So the
+    /// file is never less current than the entries that are removed.
+    /// </remarks>
+    public static async Task<string> ArchiveAsync(ISequence sequence, string? period, string file)
     {
         EnsureValidDestination(file);
-        for (var attemptsLeft = MaxAttempts; attemptsLeft > 0; attemptsLeft--)
+
+        // An interruption must unwind the stack, so that the partial file is deleted.
+        using var stop = new ShutdownSignals();
+        for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
-            var (position, lineCount) = await WriteArchiveFileAsync(period, file, stop);
+            var (position, written) = await WriteFileAsync(sequence, period, file, stop.ShutdownToken);
             try
             {
-                var body = JsonText.Serialize(
-                    new { Position = long.Parse(position, CultureInfo.InvariantCulture), Period = period ?? "" }
-                );
-                var removed = client
-                    .Send(new ApiRequest("POST", $"/v1/sequences/{sequence}/archive") { Body = body })
-                    .GetRequiredInt64("removed");
-                return $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{(removed < lineCount ? $"; {lineCount - removed} more that it has were archived by somebody else meanwhile" : "")}";
+                var removed = await sequence.ArchiveAsync(position, period, CancellationToken.None);
+                var overlap =
+                    removed < written
+                        ? $"; {written - removed} more that it has were archived by somebody else meanwhile"
+                        : "";
+                return $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{overlap}";
             }
-            catch (RequestRejectedException rejection)
+            catch (OrdoRejectedException rejection)
             {
+                // A rejection guarantees that nothing was removed. After any other failure, the file must stay.
                 File.Delete(file);
-                if (rejection.ErrorCode != "register-changed")
+                if (rejection.ErrorCode != OrdoErrorCode.RegisterChanged)
                 {
                     throw;
                 }
             }
-            catch (CommandException failure)
+            catch (OrdoException failure)
             {
                 throw new CommandException(
-                    $"{file} has {RegisterCsvFile.FormatNumberCount(lineCount)}, which may still be in the register as well: {failure.Message}"
+                    $"{file} has {RegisterCsvFile.FormatNumberCount(written)}, "
+                        + "which may still be in the register as well: "
+                        + ClientErrors.GetMessage(failure)
                 );
             }
         }
 
         throw new CommandException(
-            "Numbers were voided all the time while the file was written: nothing was archived. Try again at a calmer moment."
+            "Nothing was archived, because numbers were voided during every attempt. Try again later."
         );
     }
 
     private static void EnsureValidDestination(string file)
     {
-        var error =
-            file == "-" ? "An archive needs a file, which is flushed before anything is removed; --csv prints."
-            : File.Exists(file) || Directory.Exists(file)
-                ? $"'{file}' is there already, and stays as it is. Give another name."
-            : !Directory.Exists(GetParentDirectory(file))
-                ? $"There is no directory '{GetParentDirectory(file)}' for the archive."
-            : null;
-        if (error is not null)
+        if (file == "-")
         {
-            throw new CommandException(error);
+            throw new CommandException(
+                "An archive needs a file, which is flushed before anything is removed. To print the numbers, use --csv."
+            );
+        }
+
+        if (Path.Exists(file))
+        {
+            throw new CommandException($"'{file}' is there already and was not changed. Choose another name.");
+        }
+
+        if (!Directory.Exists(GetParentDirectory(file)))
+        {
+            throw new CommandException($"There is no directory '{GetParentDirectory(file)}' for the archive.");
         }
     }
 
-    /// <summary>
-    /// The file gets its name when it is whole and on the disk; whoever has taken the name meanwhile keeps it.
-    /// </summary>
-    private async Task<(string Position, long LineCount)> WriteArchiveFileAsync(
+    /// <summary>The file gets its name only once it is complete and durable. It never replaces another file.</summary>
+    private static async Task<(ulong Position, long Count)> WriteFileAsync(
+        ISequence sequence,
         string? period,
         string file,
         CancellationToken stop
@@ -79,17 +89,22 @@ internal sealed class RegisterArchiver(ApiClient client, IReadOnlyList<ApiServer
         try
         {
             await using var output = OwnerOnlyFiles.CreateFile(partial);
-            var query = period is null ? "" : $"?period={Uri.EscapeDataString(period)}";
-            var position = await RegisterCsvFile.DownloadAsync(servers, sequence, query, output, stop)
-                ?? throw new CommandException(ApiClient.InvalidResponseMessage);
+            await using var writer = new StreamWriter(output, leaveOpen: true);
+            var pages = sequence.ReadRegisterAsync(new RegisterFilter { Period = period }, cancellationToken: stop);
+            var written = await RegisterCsvFile.WriteAsync(pages, writer);
+            await writer.FlushAsync(stop);
             output.Flush(flushToDisk: true);
-            output.Position = 0;
-            var lineCount = RegisterCsvFile.ReadRows(new StreamReader(output)).LongCount() - 1;
             File.Move(partial, file);
             new PosixDisk(GetParentDirectory(file)).FlushDirectory();
-            return (position, lineCount);
+            return written;
         }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or TimeoutException)
+        catch (Exception failure)
+            when (failure
+                    is IOException
+                        or UnauthorizedAccessException
+                        or OrdoUnavailableException
+                        or OperationCanceledException
+            )
         {
             throw new CommandException($"'{file}' was not written, and nothing was removed: {failure.Message}");
         }

@@ -1,70 +1,47 @@
-using System.Text;
 using Microsoft.VisualBasic.FileIO;
-using Ordo.Cli.Api;
+using Ordo.Cli.Commands;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary>A register as a file with commas, and the lines of such files.</summary>
+/// <summary>Writes and reads registers as CSV (RFC 4180), in the same form as the REST API.</summary>
 internal static class RegisterCsvFile
 {
-    private const string CsvMediaType = "text/csv";
+    private const string Header = "number,period,id,date,time,key,voided,reason\n";
     private const int ColumnCount = 8;
 
-    /// <summary>Writes the register as it is at one position, and gives that.</summary>
-    public static async Task<string?> DownloadAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        string sequence,
-        string query,
-        Stream output,
-        CancellationToken stop
-    ) =>
-        await Downloader.DownloadAsync(
-            servers,
-            $"the register of '{sequence}'",
-            $"/v1/sequences/{sequence}/register{query}",
-            CsvMediaType,
-            output,
-            stop
-        );
-
-    /// <summary>Reads the register by a temporary file: it may be larger than memory is to spare.</summary>
-    public static async Task DownloadAndReadRowsAsync(
-        IReadOnlyList<ApiServerAddress> servers,
-        string sequence,
-        string query,
-        Action<RegisterCsvRow> onRow,
-        CancellationToken stop
+    /// <summary>Writes a register. Nothing is written if the read fails before its first page.</summary>
+    /// <returns>The log position of the read, and the number of entries.</returns>
+    public static async Task<(ulong Position, long Count)> WriteAsync(
+        IAsyncEnumerable<RegisterEntryPage> pages,
+        TextWriter output
     )
     {
-        await using var file = new FileStream(
-            Path.GetTempFileName(), // Only its owner can read it.
-            new FileStreamOptions
+        ulong? position = null;
+        long count = 0;
+        await foreach (var page in pages)
+        {
+            if (position is null)
             {
-                Mode = FileMode.Open,
-                Access = FileAccess.ReadWrite,
-                Options = FileOptions.DeleteOnClose,
+                await output.WriteAsync(Header);
             }
-        );
-        try
-        {
-            await DownloadAsync(servers, sequence, query, file, stop);
-        }
-        catch (IOException failure)
-        {
-            throw new CommandException($"The register was not read: {failure.Message}");
+
+            foreach (var entry in page.Entries)
+            {
+                await output.WriteAsync($"{string.Join(',', RegisterCsvRow.From(entry).Fields.Select(Quote))}\n");
+            }
+
+            position = page.Position;
+            count += page.Entries.Count;
         }
 
-        file.Position = 0;
-        foreach (var fields in ReadRows(new StreamReader(file, Encoding.UTF8)).Skip(1))
-        {
-            onRow(new RegisterCsvRow(fields));
-        }
+        return (position ?? 0, count);
     }
 
-    /// <summary>Reads an archive of before.</summary>
-    /// <exception cref="CommandException">It cannot be read, or is none.</exception>
+    /// <summary>Reads a file that <c>--archive</c> wrote.</summary>
+    /// <exception cref="CommandException">The file is unreadable, or is not an archive.</exception>
     public static IReadOnlyList<RegisterCsvRow> ReadArchive(string file)
     {
         try
@@ -87,8 +64,8 @@ internal static class RegisterCsvFile
 
     public static string FormatNumberCount(long count) => count == 1 ? "1 number" : $"{count} numbers";
 
-    /// <summary>The fields of each line, separated by commas, semicolons or tabs as tables are exported.</summary>
-    /// <exception cref="InvalidDataException">A line has a quote without its partner.</exception>
+    /// <summary>Reads the fields of each line. The default separator is a comma.</summary>
+    /// <exception cref="InvalidDataException">A line has an unmatched quote.</exception>
     public static IEnumerable<string[]> ReadRows(TextReader text, params string[] separators)
     {
         using var parser = new TextFieldParser(text) { TrimWhiteSpace = separators.Length > 0 };
@@ -98,6 +75,11 @@ internal static class RegisterCsvFile
             yield return ReadFields(parser);
         }
     }
+
+    private static string Quote(string field) =>
+        field.AsSpan().ContainsAny(",;\t\"\n\r")
+            ? $"\"{field.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
+            : field;
 
     private static string[] ReadFields(TextFieldParser parser)
     {
@@ -112,14 +94,29 @@ internal static class RegisterCsvFile
     }
 }
 
-/// <summary>One number of a register.</summary>
+/// <summary>One entry of a register as CSV fields, in which spreadsheet formulas are escaped.</summary>
 internal readonly record struct RegisterCsvRow(string[] Fields)
 {
     public string FormattedNumber => CsvFormulaEscaper.Unescape(Fields[0]);
     public string Period => Fields[1];
     public string DocumentDate => Fields[3];
-    public string IssuedAt => Fields[4];
     public string IdempotencyKey => CsvFormulaEscaper.Unescape(Fields[5]);
     public bool IsVoid => Fields[6].Length > 0 || VoidReason.Length > 0;
     public string VoidReason => CsvFormulaEscaper.Unescape(Fields[7]);
+
+    public static RegisterCsvRow From(RegisterEntry entry)
+    {
+        string?[] fields =
+        [
+            entry.Number,
+            entry.Period,
+            $"{entry.Id}",
+            JsonOutput.FormatDate(entry.DocumentDate),
+            JsonOutput.FormatTime(entry.IssuedAt),
+            entry.IdempotencyKey,
+            JsonOutput.FormatTime(entry.VoidedAt),
+            entry.VoidReason,
+        ];
+        return new RegisterCsvRow([.. fields.Select(field => CsvFormulaEscaper.Escape(field ?? ""))]);
+    }
 }

@@ -1,16 +1,14 @@
-using System.Text.Json;
-using Ordo.Cli.Api;
+using Ordo.Cli.Commands;
+using Ordo.Client;
 using Ordo.CommandLine;
 using Ordo.StateMachine;
 
 namespace Ordo.Cli.Registers;
 
-/// <summary>One number that a register and a user's own table do not have alike.</summary>
+/// <summary>A number on which a register and the user's documents disagree.</summary>
 internal sealed record RegisterDiscrepancy(string Number, string Date, string Key, string Description);
 
-/// <summary>
-/// Compares a register with the numbers of documents that its user has: each on one side only is found.
-/// </summary>
+/// <summary>Compares a register with the numbers of the user's documents.</summary>
 internal sealed class RegisterReconciliation
 {
     private static readonly string[] ColumnSeparators = [",", ";", "\t"];
@@ -26,10 +24,10 @@ internal sealed class RegisterReconciliation
 
     public int UncomparedArchivedNumberCount { get; private set; }
 
-    /// <summary>How many were issued before there was this register.</summary>
+    /// <summary>The number of documents that are older than the register.</summary>
     public int OlderThanRegisterCount { get; private set; }
 
-    /// <summary>Reads the first column of the user's table; a head line has no digit.</summary>
+    /// <summary>Reads the first column of the user's table. A line without a digit is a header.</summary>
     /// <remarks>The table may be derived from an export of the register, so its escaping is undone.</remarks>
     /// <exception cref="CommandException">It cannot be read.</exception>
     public void LoadUserDocumentNumbers(string file)
@@ -77,27 +75,15 @@ internal sealed class RegisterReconciliation
     }
 
     /// <summary>
-    /// What is left was issued, and is not in the register: because it is archived, older than that, or was never
-    /// given.
+    /// Classifies the documents that are not in the register: their numbers are archived, are older than the register,
+    /// or were never issued.
     /// </summary>
     /// <param name="periodFilter">The only period that was compared; null for all.</param>
-    public void ClassifyUnmatchedNumbers(JsonElement sequence, string? periodFilter)
+    public void ClassifyUnmatchedNumbers(RegisterInfo register, string? periodFilter)
     {
-        var rule = PeriodRule.Parse(
-            sequence.GetPropertyDisplayText("period") is not "-" and var kind ? kind : null,
-            sequence.GetPropertyDisplayText("yearBegins")
-        );
-        var formats = sequence
-            .GetArrayItems("formats")
-            .Select(item => NumberFormat.Parse(item.GetPropertyDisplayText("format"), rule))
-            .ToList();
-        var periods = sequence
-            .GetArrayItems("periods")
-            .ToDictionary(
-                period => period.GetPropertyDisplayText("period"),
-                period =>
-                    (Start: period.GetRequiredInt64("start"), FirstRetainedId: period.GetRequiredInt64("keptFrom"))
-            );
+        var rule = PeriodRule.Parse(NumberRegisterCommands.FormatPeriod(register.Period), register.YearStart);
+        var formats = register.Formats.Select(entry => StateMachine.NumberFormat.Parse(entry.Format, rule)).ToList();
+        var periods = register.Periods.ToDictionary(period => period.Name);
         foreach (var number in _unmatchedDocumentCountsByNumber.Keys.Order(StringComparer.Ordinal))
         {
             var (period, id) = formats

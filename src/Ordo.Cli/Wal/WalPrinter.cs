@@ -31,6 +31,8 @@ internal abstract partial class WalPrinter
             case LogEndItem end:
                 WriteLogEnd(end);
                 break;
+            case LogErrorItem { Error: FormatTooOldException or FormatTooNewException }:
+                break; // Another format version is not corruption. The command reports the error itself.
             case LogErrorItem problem:
                 WriteCorruption(problem);
                 break;
@@ -71,56 +73,9 @@ internal abstract partial class WalPrinter
 
     protected static IEnumerable<(string Name, object Value)> GetCommandFields(CommandEnvelope envelope)
     {
-        switch (envelope.Command)
-        {
-            case NextIdsCommand next:
-                yield return ("name", next.Name);
-                yield return ("count", (long)next.Count);
-                if (!next.CreateIfMissing)
-                {
-                    yield return ("create", false);
-                }
-
-                if (next.IdempotencyKey is not null)
-                {
-                    yield return ("key", next.IdempotencyKey);
-                }
-
-                break;
-            case CreateSequenceCommand create:
-                yield return ("name", create.Name);
-                yield return ("start", create.StartId);
-                yield return ("step", create.Step);
-                if (create.IdempotencyKeyRetentionMs is { } retention)
-                {
-                    yield return ("keyRetentionMs", retention);
-                }
-
-                break;
-            case RemoveSequenceCommand remove:
-                yield return ("name", remove.Name);
-                break;
-            case SetKeyRetentionCommand set:
-                yield return ("name", set.Name);
-                yield return ("keyRetentionMs", set.IdempotencyKeyRetentionMs);
-                break;
-            case CloseSessionCommand close:
-                yield return ("id", (long)close.SessionId);
-                break;
-            case TopicCommand topic:
-                yield return ("name", topic.TopicName);
-                if (topic.PayloadSizeBytes > 0)
-                {
-                    yield return ("bytes", topic.PayloadSizeBytes);
-                }
-
-                if (topic is PublishCommand publish)
-                {
-                    yield return ("messages", (long)publish.Messages.Count);
-                }
-
-                break;
-        }
+        var command = envelope.Command;
+        var fields = command.DescribeFields();
+        return command.TargetName.Length == 0 ? fields : fields.Prepend(("name", command.TargetName));
     }
 
     protected static string FormatMemberId(MemberId member) => member.IsNone ? "none" : member.ToString();

@@ -1,4 +1,3 @@
-using Ordo.Cli.Api;
 using Ordo.Cli.Clients;
 using Ordo.Client;
 using Ordo.CommandLine;
@@ -71,12 +70,12 @@ internal sealed class IdRequestLoop(
 
             PrintIds(await request, status);
         }
-        catch (CommandException failure) when (statistics.IdCount > 0)
+        catch (OrdoException failure) when (statistics.IdCount > 0)
         {
             // A cluster that has answered before may do so again.
-            RecordFailure(isOutcomeUnknown: failure is OutcomeUnknownException);
+            RecordFailure(isOutcomeUnknown: failure is OrdoOutcomeUnknownException);
             status.Clear();
-            StandardError.WriteLine(failure.Message);
+            StandardError.WriteLine(ClientErrors.GetMessage(failure));
         }
     }
 

@@ -7,16 +7,19 @@ namespace Ordo.Client.Connections;
 internal sealed class MemberCallException(StatusCode statusCode, string detail, Exception? innerException = null)
     : Exception(detail, innerException)
 {
-    private const string ReasonTrailerName = "ordo-reason";
-
     public MemberCallException(RpcException failure)
         : this(failure.StatusCode, FormatStatus(failure.Status), failure) =>
-        ReasonCode = failure.Trailers.GetValue(ReasonTrailerName) ?? "";
+        ReasonCode = failure.Trailers.GetValue(ErrorTable.CodeTrailer) ?? "";
 
     public StatusCode StatusCode { get; } = statusCode;
 
     /// <summary>The member's word for programs; empty where the status is no member's.</summary>
     public string ReasonCode { get; } = "";
+
+    /// <summary>Whether the member did not accept the client's credentials.</summary>
+    public bool IsAuthenticationFailure =>
+        StatusCode == StatusCode.Unauthenticated
+        || ReasonCode == ErrorTable.Get(OrdoErrorCode.TooManyAuthenticationFailures).WireCode;
 
     /// <summary>Whether a connection took the request: before that no member can have done it.</summary>
     public bool WasRequestSent { get; init; } = true;

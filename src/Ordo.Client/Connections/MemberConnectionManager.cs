@@ -4,31 +4,35 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>
-/// The way to the cluster: one connection to one member for all that the client does, and another one when it breaks.
-/// </summary>
-/// <remarks>
-/// Only those who need it make it connect, so that an idle client leaves a cluster that is down alone.
-/// </remarks>
+/// <summary>Keeps the one connection that all calls of a client share, and replaces it when it fails.</summary>
+/// <remarks>It connects only on demand, so an idle client does not poll a cluster that is down.</remarks>
 internal sealed partial class MemberConnectionManager : IAsyncDisposable
 {
-    // Above the rest after a lost connection and the wait after a first failure.
+    // This exceeds the jitter after a lost connection plus the backoff after a first failure.
     private static readonly TimeSpan MaxConnectDelayBeforeFailFast = TimeSpan.FromMilliseconds(50);
 
     private readonly ClientSettings _settings;
+    private readonly IClientTransport _transport;
     private readonly ILogger _logger;
     private readonly MemberSelector _memberSelector;
     private readonly HashSet<Uri> _configuredEndpoints;
     private readonly Lock _lock = new();
     private readonly CancellationToken _clientClosingToken;
+    private readonly Dictionary<Uri, MemberCallException> _connectFailures = [];
     private MemberConnection? _currentConnection;
     private Task<MemberConnection?>? _connectTask;
     private Guid? _expectedClusterId;
 
-    public MemberConnectionManager(ClientSettings settings, ILogger logger, CancellationToken closingToken)
+    public MemberConnectionManager(
+        ClientSettings settings,
+        IClientTransport transport,
+        ILogger logger,
+        CancellationToken closingToken
+    )
     {
         _clientClosingToken = closingToken;
         _settings = settings;
+        _transport = transport;
         _logger = logger;
         _expectedClusterId = settings.ClusterId;
         _memberSelector = new MemberSelector(settings.Random, settings.MaxBackoff);
@@ -39,8 +43,20 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Why the last attempt failed, in one sentence for a caller who waited in vain.</summary>
-    public string LastFailureMessage { get; private set; } = "No member was asked yet.";
+    /// <summary>Why the last connection failed, for the message of a call that times out.</summary>
+    public string LastFailureMessage { get; private set; } = "No member has been contacted yet.";
+
+    /// <summary>The members whose latest connection attempt failed, and why.</summary>
+    public IReadOnlyDictionary<Uri, MemberCallException> ConnectFailures
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return new Dictionary<Uri, MemberCallException>(_connectFailures);
+            }
+        }
+    }
 
     public MemberConnection? CurrentConnection
     {
@@ -54,23 +70,21 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// What a member said of itself whose cluster is not formed; null when the last attempt found none such.
+    /// The reply of the last member that was tried, if its cluster is not bootstrapped yet. Otherwise, null.
     /// </summary>
     public DescribeReply? BootstrappingDescribeReply { get; private set; }
 
-    /// <summary>
-    /// Set once no member may be used: the members listed belong to several clusters, or to another one than named.
-    /// </summary>
+    /// <summary>Set permanently if the endpoints belong to several clusters, or not to the expected one.</summary>
     public OrdoRejectedException? ClusterMismatchError { get; private set; }
 
-    /// <summary>
-    /// Set while no member is trusted: their certificates, or what this program trusts, must change first.
-    /// </summary>
+    /// <summary>Set while TLS or authentication keeps failing at every member.</summary>
     public OrdoException? CertificateTrustError { get; private set; }
 
-    /// <summary>
-    /// Whether a member may be tried within a moment; false when all that are known have just failed.
-    /// </summary>
+    /// <summary>Why no member can ever be used again, or null while a retry can succeed.</summary>
+    public OrdoException? PermanentError =>
+        _transport.ShutdownReason is { } reason ? new OrdoUnavailableException(reason) : ClusterMismatchError;
+
+    /// <summary>False if there is no connection and all known members have just failed.</summary>
     public bool IsConnectedOrCanTrySoon
     {
         get
@@ -86,11 +100,15 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>
-    /// The connection, made now if there is none; null when one attempt failed. The next attempt waits as it must.
-    /// </summary>
+    /// <summary>Returns the connection, or makes one attempt to connect after the required backoff.</summary>
+    /// <returns>Null if the attempt failed, or if the client or its transport is shutting down.</returns>
     public ValueTask<MemberConnection?> TryGetOrCreateConnectionAsync()
     {
+        if (_transport.ShutdownReason is not null)
+        {
+            return default;
+        }
+
         lock (_lock)
         {
             if (_currentConnection is { } connection)
@@ -112,7 +130,10 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Gives up a connection that is of no use any more; who says so second changes nothing.</summary>
+    /// <summary>Opens a channel to a member, without checking its cluster. The caller disposes of it.</summary>
+    public MemberChannel OpenChannel(Uri address) => new(_transport.Connect(address), _settings.Clock);
+
+    /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
     public void ReportFailureAndDisconnect(MemberConnection connection, string reason)
     {
         lock (_lock)
@@ -131,7 +152,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         connection.Channel.Dispose();
     }
 
-    /// <summary>Notes that a member gave somebody an outcome: its failures before are forgotten.</summary>
+    /// <summary>Records that a member has processed a request, which resets its backoff.</summary>
     public void ReportCallSuccess(MemberConnection connection)
     {
         if (connection.RecordSuccess())
@@ -144,17 +165,28 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// Notes that a member answered, and did not do it; one that does nothing for anybody is left for another one.
+    /// Records an error reply that can be retried. The client fails over if the member sends only such replies.
     /// </summary>
     public void ReportUnavailableResponse(MemberConnection connection)
     {
-        if (connection.RecordUnavailableAndCheckThreshold(_settings.ElapsedSinceCreation))
+        if (
+            _transport.SupportsFailover && connection.RecordUnavailableAndCheckThreshold(_settings.ElapsedSinceCreation)
+        )
         {
-            ReportFailureAndDisconnect(connection, "it does not do what it is asked.");
+            ReportFailureAndDisconnect(connection, "it has been unavailable for several requests.");
         }
     }
 
-    /// <summary>Closes the connection. One that is being made closes itself.</summary>
+    /// <summary>Makes the next call connect to another member, if the transport can reach one.</summary>
+    public void LeaveCurrentMember(string reason)
+    {
+        if (_transport.SupportsFailover && CurrentConnection is { } connection)
+        {
+            ReportFailureAndDisconnect(connection, reason);
+        }
+    }
+
+    /// <summary>Closes the connection. A connection that is still being established closes itself.</summary>
     public void Close()
     {
         if (DetachCurrentConnection() is { } connection)
@@ -173,7 +205,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
         if (connectTask is not null)
         {
-            await connectTask.ConfigureAwait(false); // It gives null when it is closed.
+            await connectTask.ConfigureAwait(false); // It returns null once the client is closing.
         }
 
         if (DetachCurrentConnection() is { } connection)
@@ -184,7 +216,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private MemberConnection? DetachCurrentConnection()
     {
-        lock (_lock) // A connection that is made at this moment is either seen here, or sees that the client is closed.
+        // A concurrent connect either publishes its connection before this lock, or sees that the client is closing.
+        lock (_lock)
         {
             var connection = _currentConnection;
             _currentConnection = null;
@@ -212,7 +245,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 await Task.Delay(next.Delay, _settings.Clock, _clientClosingToken).ConfigureAwait(false);
             }
 
-            return await ConnectToAsync(next.Address).ConfigureAwait(false);
+            return _transport.SupportsFailover
+                ? await ConnectAndCheckClusterAsync(next.Address).ConfigureAwait(false)
+                : ConnectToOnlyMember(next.Address);
         }
         catch (OperationCanceledException) when (_clientClosingToken.IsCancellationRequested)
         {
@@ -220,14 +255,49 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    private async Task<MemberConnection?> ConnectToAsync(Uri address)
+    /// <summary>Connects without a handshake, because the transport can reach no other member.</summary>
+    private MemberConnection? ConnectToOnlyMember(Uri address)
     {
-        var channel = new MemberChannel(address, _settings);
+        try
+        {
+            var connection = new MemberConnection(address, OpenChannel(address));
+            if (TrySetCurrentConnection(connection))
+            {
+                return connection;
+            }
+
+            connection.Channel.Dispose();
+        }
+        catch (MemberCallException failure)
+        {
+            RecordConnectFailure(address, failure.Message);
+        }
+
+        return null;
+    }
+
+    private bool TrySetCurrentConnection(MemberConnection connection)
+    {
+        lock (_lock)
+        {
+            _currentConnection = _clientClosingToken.IsCancellationRequested ? null : connection;
+            return _currentConnection is not null;
+        }
+    }
+
+    private async Task<MemberConnection?> ConnectAndCheckClusterAsync(Uri address)
+    {
+        var channel = OpenChannel(address);
         MemberConnection? connection = null;
         BootstrappingDescribeReply = null;
         try
         {
             var description = await DescribeClusterAsync(channel, _settings.ConnectTimeout).ConfigureAwait(false);
+            lock (_lock)
+            {
+                _connectFailures.Remove(address);
+            }
+
             if (await ValidateMemberClusterIdAsync(address, description).ConfigureAwait(false) is { } reason)
             {
                 RecordConnectFailure(address, reason);
@@ -241,11 +311,16 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
         catch (MemberCallException failure)
         {
+            lock (_lock)
+            {
+                _connectFailures[address] = failure;
+            }
+
             RecordConnectFailure(
                 address,
                 failure.Message,
-                failure.IsTlsFailure || failure.StatusCode == StatusCode.Unauthenticated,
-                failure.StatusCode == StatusCode.Unauthenticated
+                failure.IsTlsFailure || failure.IsAuthenticationFailure,
+                failure.IsAuthenticationFailure
             );
             return null;
         }
@@ -258,7 +333,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
     }
 
-    /// <summary>Why a member that answers cannot be used; null when it can.</summary>
+    /// <summary>Returns why a reachable member cannot be used, or null if it can.</summary>
     private async Task<string?> ValidateMemberClusterIdAsync(Uri address, DescribeReply description)
     {
         if (!Guid.TryParse(description.ClusterId, out var clusterId))
@@ -297,7 +372,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>
-    /// Finds, before the first id, listed members of another cluster: with them nobody can say which cluster is meant.
+    /// Checks before the first request that all endpoints belong to one cluster. Otherwise, the intended cluster is
+    /// ambiguous.
     /// </summary>
     private async Task CheckEndpointClusterIdsAsync(Uri address, Guid clusterId, DescribeReply description)
     {
@@ -325,7 +401,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
 
     private async Task<(Uri Address, Guid? ClusterId)> QueryClusterIdAsync(Uri address)
     {
-        using var channel = new MemberChannel(address, _settings);
+        using var channel = OpenChannel(address);
         try
         {
             var description = await DescribeClusterAsync(channel, _settings.ClusterIdCheckTimeout)
@@ -334,7 +410,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         }
         catch (MemberCallException)
         {
-            return (address, null); // It is judged when it is used.
+            return (address, null); // Its cluster ID is checked when the client connects to it.
         }
     }
 
@@ -345,11 +421,6 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     {
         lock (_lock)
         {
-            if (_clientClosingToken.IsCancellationRequested)
-            {
-                return null;
-            }
-
             foreach (var member in description.Members)
             {
                 if (MemberAddress.TryParse(member.Address, connection.Address, out var address))
@@ -357,8 +428,11 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                     _memberSelector.AddMember(address);
                 }
             }
+        }
 
-            _currentConnection = connection;
+        if (!TrySetCurrentConnection(connection))
+        {
+            return null;
         }
 
         OrdoClientTelemetry.RecordConnectionOpened(FormatAddress(connection.Address));
@@ -381,7 +455,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                 : $"{FormatAddress(address)}: {reason}";
             CertificateTrustError =
                 _memberSelector.AreAllMembersUntrusted && isUnauthenticated
-                    ? new OrdoRejectedException(OrdoErrorCode.AccessDenied, LastFailureMessage)
+                    ? new OrdoRejectedException(OrdoErrorCode.Unauthenticated, LastFailureMessage)
                 : _memberSelector.AreAllMembersUntrusted
                     ? new OrdoUnavailableException(
                         $"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailureMessage}"
@@ -403,7 +477,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "Lost {Address}: {Reason}")]
     private partial void LogConnectionLost(string address, string reason);
 
-    [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "{Address} is of no use now: {Reason}")]
+    [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "Cannot use {Address}: {Reason}")]
     private partial void LogUnreachable(string address, string reason);
 
     [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "A listed member is not used: {Reason}")]

@@ -84,15 +84,10 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     public void RecordFailure(Uri address, TimeSpan now, bool isUntrusted = false)
     {
         var entry = _healthByAddress[address];
-        var backoffMs = Math.Min(
-            InitialBackoff.TotalMilliseconds * Math.Pow(2, Math.Min(entry.ConsecutiveFailures, 20)),
-            maxBackoff.TotalMilliseconds
-        );
+        entry.NextAttemptAt =
+            now + RetryPolicy.ComputeBackoff(InitialBackoff, maxBackoff, entry.ConsecutiveFailures, random);
         entry.ConsecutiveFailures++;
         entry.ConsecutiveTrustFailures = isUntrusted ? entry.ConsecutiveTrustFailures + 1 : 0;
-
-        // Half of the bound at least: a member that is gone is not asked again at once.
-        entry.NextAttemptAt = now + TimeSpan.FromMilliseconds((backoffMs / 2) + (random.NextDouble() * backoffMs / 2));
     }
 
     /// <summary>The member belongs to another cluster: it is never used again.</summary>

@@ -6,8 +6,9 @@ namespace Ordo.Client.Connections;
 /// <summary>
 /// Writes that are rare: one at a time in a session of their own, so that each is done once however often it is sent.
 /// </summary>
+/// <param name="sessionless">Sends the writes instead, if the client does not use sessions.</param>
 #pragma warning disable CA1001 // The semaphore holds nothing to give back: nobody asks it for a wait handle.
-internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker)
+internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessWriteInvoker? sessionless = null)
 #pragma warning restore CA1001
 {
     private readonly SemaphoreSlim _writeLock = new(1);
@@ -26,6 +27,11 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker)
         CancellationToken cancellationToken
     )
     {
+        if (sessionless is not null)
+        {
+            return await sessionless.InvokeAsync(method, request, cancellationToken).ConfigureAwait(false);
+        }
+
         var deadline = invoker.DeadlineForNewCall;
         await invoker.WaitForSemaphoreAsync(_writeLock, deadline, cancellationToken).ConfigureAwait(false);
         try

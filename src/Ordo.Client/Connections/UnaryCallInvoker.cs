@@ -4,7 +4,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>Calls with one answer: tried on one member after another until the client's time-out.</summary>
+/// <summary>Makes unary calls, and retries them on any member until their deadline.</summary>
 internal sealed class UnaryCallInvoker(
     MemberConnectionManager connections,
     ClientSettings settings,
@@ -20,28 +20,27 @@ internal sealed class UnaryCallInvoker(
         options
     ) => member.SequencesClient.OpenSessionAsync(request, options);
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(20);
-
     public TimeSpan DeadlineForNewCall => settings.ElapsedSinceCreation + settings.CallTimeout;
 
-    /// <summary>A read, which may be asked any number of times.</summary>
+    public void ThrowIfClosed() =>
+        ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
+
+    /// <summary>Makes a call that is safe to repeat any number of times.</summary>
     public async Task<TReply> InvokeReadAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
         CancellationToken cancellationToken
     )
     {
-        ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
+        ThrowIfClosed();
         return await InvokeAsync(method, request, DeadlineForNewCall, static _ => { }, cancellationToken)
             .ConfigureAwait(false);
     }
 
-    /// <summary>
-    /// The cluster as a member describes it; that none answers is told as soon as all that are known have failed.
-    /// </summary>
+    /// <summary>Describes the cluster, but fails as soon as all known members have failed.</summary>
     public async Task<DescribeReply> DescribeClusterFailFastAsync(CancellationToken cancellationToken)
     {
-        ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
+        ThrowIfClosed();
         return await InvokeAsync(
                 DescribeRpc,
                 new DescribeRequest(),
@@ -68,21 +67,20 @@ internal sealed class UnaryCallInvoker(
             when (rejection.ErrorCode
                     is OrdoErrorCode.SequenceNotFound
                         or OrdoErrorCode.TopicNotFound
-                        or OrdoErrorCode.MessageNotFound
+                        or OrdoErrorCode.IdempotencyKeyNotFound
+                        or OrdoErrorCode.CheckpointNotFound
             )
         {
             return null;
         }
     }
 
-    /// <summary>
-    /// Asks until there is an answer; who does not wait is told at once when all members have failed.
-    /// </summary>
-    /// <param name="onFailure">
-    /// Hears of each attempt that failed or was given up, and may end the trying with an exception.
-    /// </param>
+    /// <summary>Repeats a call until it succeeds or is rejected, or until the retry policy gives up.</summary>
+    /// <param name="onFailure">Called for each failed or abandoned attempt. It can throw to end the call.</param>
+    /// <param name="waitForReady">Whether to keep trying after all known members have failed.</param>
+    /// <param name="attemptTimeout">How long one member may take. The default is the stall timeout.</param>
     /// <exception cref="OrdoUnavailableException">
-    /// There is none; what failed attempts left open is for the caller to say.
+    /// No attempt succeeded. For a write, the caller must decide whether the outcome is unknown.
     /// </exception>
     /// <exception cref="OrdoRejectedException">The request was rejected.</exception>
     public async Task<TReply> InvokeAsync<TRequest, TReply>(
@@ -91,13 +89,22 @@ internal sealed class UnaryCallInvoker(
         TimeSpan deadline,
         Action<MemberCallException> onFailure,
         CancellationToken cancellationToken,
-        bool waitForReady = true
+        bool waitForReady = true,
+        TimeSpan? attemptTimeout = null
     )
     {
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, closingToken);
         try
         {
-            return await InvokeWithRetriesAsync(method, request, deadline, onFailure, waitForReady, linkedSource.Token)
+            return await InvokeWithRetriesAsync(
+                    method,
+                    request,
+                    deadline,
+                    onFailure,
+                    waitForReady,
+                    attemptTimeout ?? settings.StallTimeout,
+                    linkedSource.Token
+                )
                 .ConfigureAwait(false);
         }
         catch (OperationCanceledException canceled)
@@ -112,14 +119,14 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    /// <summary>Waits until other calls are through the gate, as long as the call and the client may.</summary>
+    /// <summary>Enters a semaphore, unless the deadline passes or the client closes first.</summary>
     public async Task WaitForSemaphoreAsync(
         SemaphoreSlim semaphore,
         TimeSpan deadline,
         CancellationToken cancellationToken
     )
     {
-        ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
+        ThrowIfClosed();
         using var timeoutSource = new CancellationTokenSource(GetRemainingTime(deadline), settings.Clock);
         using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
             cancellationToken,
@@ -136,13 +143,13 @@ internal sealed class UnaryCallInvoker(
             throw new OrdoUnavailableException(
                 closingToken.IsCancellationRequested
                     ? "The client was closed before the call began."
-                    : $"Other calls were not done {WithinTimeoutPhrase}, and this one waited for them.",
+                    : $"The call was not sent, because earlier writes did not complete {WithinTimeoutPhrase}.",
                 canceled
             );
         }
     }
 
-    /// <summary>Ends sessions as far as that goes quickly.</summary>
+    /// <summary>Makes one brief attempt to close sessions, if the client is connected.</summary>
     public async Task CloseSessionsAsync(IEnumerable<ulong> sessions)
     {
         var openSessions = sessions.Where(session => session != 0).ToList();
@@ -173,17 +180,15 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    /// <summary>The connection for a call that stays open; null when an attempt to make one failed.</summary>
-    /// <exception cref="OrdoUnavailableException">
-    /// There is none within the time, or another attempt is of no use.
-    /// </exception>
+    /// <summary>Returns the connection for a streaming call, or null if one attempt to connect failed.</summary>
+    /// <exception cref="OrdoUnavailableException">The deadline has passed, or no member can be used.</exception>
     /// <exception cref="OrdoRejectedException">Access was denied, or the members belong to another cluster.</exception>
     public async Task<MemberConnection?> GetStreamingConnectionAsync(
         TimeSpan deadline,
         CancellationToken cancellationToken
     )
     {
-        ObjectDisposedException.ThrowIf(closingToken.IsCancellationRequested, typeof(OrdoClient));
+        ThrowIfClosed();
         return await TryGetConnectionAsync(deadline, waitForReady: true, cancellationToken).ConfigureAwait(false);
     }
 
@@ -201,25 +206,43 @@ internal sealed class UnaryCallInvoker(
         TimeSpan deadline,
         Action<MemberCallException> onFailure,
         bool waitForReady,
+        TimeSpan maxAttemptTime,
         CancellationToken cancellationToken
     )
     {
-        for (var wasSent = false; ; )
+        var wasSent = false;
+        var retryCount = 0;
+        string? lastMemberError = null;
+        while (true)
         {
-            var connection = await TryGetConnectionAsync(deadline, waitForReady, cancellationToken)
-                .ConfigureAwait(false);
+            MemberConnection? connection;
+            try
+            {
+                connection = await TryGetConnectionAsync(deadline, waitForReady, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (OrdoUnavailableException failure)
+                when (lastMemberError is not null && connections.PermanentError is null)
+            {
+                // A member's explanation, such as a lost quorum, helps more than a later connection error.
+                throw new OrdoUnavailableException(
+                    $"No member completed the call {WithinTimeoutPhrase}. Last: {lastMemberError}",
+                    failure
+                );
+            }
+
             if (connection is null)
             {
                 if (connections.BootstrappingDescribeReply is TReply bootstrappingReply)
                 {
-                    return bootstrappingReply; // To Describe, that is an answer; nothing else can be asked of such a member.
+                    return bootstrappingReply; // Describe is the only call that works before bootstrap.
                 }
 
                 continue;
             }
 
             var remaining = GetRemainingTime(deadline);
-            var attemptTimeout = remaining < settings.StallTimeout ? remaining : settings.StallTimeout;
+            var attemptTimeout = remaining < maxAttemptTime ? remaining : maxAttemptTime;
             OrdoClientTelemetry.RecordRetries(wasSent ? 1 : 0);
             try
             {
@@ -232,6 +255,7 @@ internal sealed class UnaryCallInvoker(
             catch (MemberCallException failure)
             {
                 wasSent |= failure.WasRequestSent;
+                lastMemberError = failure.ReasonCode.Length > 0 ? failure.Message : lastMemberError;
                 onFailure(failure);
                 if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
                 {
@@ -240,14 +264,39 @@ internal sealed class UnaryCallInvoker(
                 }
 
                 ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout == remaining);
-            }
 
-            await DelayBeforeRetryAsync(deadline, cancellationToken).ConfigureAwait(false);
+                // After a connection has failed, the connection manager applies its own backoff.
+                if (failure.ReasonCode.Length > 0)
+                {
+                    await DelayBeforeRetryAsync(failure, retryCount++, deadline, cancellationToken)
+                        .ConfigureAwait(false);
+                }
+            }
         }
     }
 
+    /// <exception cref="OrdoUnavailableException">The retry policy allows no further attempt.</exception>
+    public Task DelayBeforeRetryAsync(
+        MemberCallException failure,
+        int retryCount,
+        TimeSpan deadline,
+        CancellationToken cancellationToken
+    )
+    {
+        var remaining = GetRemainingTime(deadline);
+        if (!settings.RetryPolicy.AllowsRetry(retryCount, remaining))
+        {
+            throw new OrdoUnavailableException(
+                $"No member completed the call {WithinTimeoutPhrase}. Last: {failure.Message}",
+                failure
+            );
+        }
+
+        return Task.Delay(settings.RetryPolicy.GetDelay(retryCount, remaining), settings.Clock, cancellationToken);
+    }
+
     /// <summary>
-    /// The connection; null when an attempt to make one failed, and an exception when another one is of no use.
+    /// Returns the connection, or null if one attempt failed. Throws if another attempt is pointless.
     /// </summary>
     private async Task<MemberConnection?> TryGetConnectionAsync(
         TimeSpan deadline,
@@ -256,6 +305,11 @@ internal sealed class UnaryCallInvoker(
     )
     {
         cancellationToken.ThrowIfCancellationRequested();
+        if (connections.PermanentError is { } permanentError)
+        {
+            throw permanentError;
+        }
+
         var remaining = GetRemainingTime(deadline);
         if (remaining == TimeSpan.Zero)
         {
@@ -278,7 +332,7 @@ internal sealed class UnaryCallInvoker(
                 .ConfigureAwait(false);
             return
                 connection is null
-                && (connections.ClusterMismatchError ?? connections.CertificateTrustError) is { } fatalError
+                && (connections.PermanentError ?? connections.CertificateTrustError) is { } fatalError
                 ? throw fatalError
                 : connection;
         }
@@ -290,7 +344,7 @@ internal sealed class UnaryCallInvoker(
 
     private void ReportSuccessUnlessLocalRead(MemberConnection connection, object? request)
     {
-        // What a member says without asking the others does not show that it is of use.
+        // A member can serve local reads without a quorum, so they do not show that it is healthy.
         if (
             request
             is not (
@@ -306,29 +360,21 @@ internal sealed class UnaryCallInvoker(
         }
     }
 
-    /// <summary>
-    /// Leaves a connection that failed, and lets a member that answers that it does not do it now be asked again.
-    /// </summary>
+    /// <summary>Closes a connection that has failed, and keeps one on which the member replied with an error.</summary>
     public void ReportCallFailure(MemberConnection connection, MemberCallException failure, bool isCallerDeadline)
     {
         if (failure.ReasonCode.Length > 0)
         {
             connections.ReportUnavailableResponse(connection);
         }
-        else if (!isCallerDeadline || failure.StatusCode != StatusCode.DeadlineExceeded) // That a call's own time is over says nothing of the member.
+        else if (!isCallerDeadline || failure.StatusCode != StatusCode.DeadlineExceeded)
         {
+            // A call that only ran out of its own time says nothing about the member, and is excluded here.
             connections.ReportFailureAndDisconnect(connection, failure.Message);
         }
     }
 
-    public async Task DelayBeforeRetryAsync(TimeSpan deadline, CancellationToken cancellationToken)
-    {
-        var delay = RetryDelay * (0.5 + settings.Random.NextDouble());
-        var remaining = GetRemainingTime(deadline);
-        if (remaining > TimeSpan.Zero)
-        {
-            await Task.Delay(delay < remaining ? delay : remaining, settings.Clock, cancellationToken)
-                .ConfigureAwait(false);
-        }
-    }
+    /// <summary>Waits before a stream that has no deadline is opened again.</summary>
+    public Task DelayBeforeRetryAsync(int retryCount, CancellationToken cancellationToken) =>
+        Task.Delay(settings.RetryPolicy.GetDelay(retryCount), settings.Clock, cancellationToken);
 }

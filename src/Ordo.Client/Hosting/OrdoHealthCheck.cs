@@ -3,7 +3,9 @@ using Ordo.Client.Requests;
 
 namespace Ordo.Client.Hosting;
 
-/// <summary>Healthy while a member knows a leader and no replica of the client is stuck.</summary>
+/// <summary>
+/// Healthy while a member knows a leader or has a healthy backend, and no replica of the client is stuck.
+/// </summary>
 internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(
@@ -29,6 +31,14 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
                     await grpcClient.UnaryInvoker.DescribeClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
                 )
                 : await client.DescribeClusterAsync(cancellationToken).ConfigureAwait(false);
+            if (cluster is { LeaderId: null, Backend: { Endpoints.Count: > 0 } backend })
+            {
+                var description = $"Member {cluster.RespondingMemberId} answers; the log is in {backend.Name}.";
+                return backend.IsHealthy
+                    ? HealthCheckResult.Healthy(description)
+                    : new HealthCheckResult(context.Registration.FailureStatus, $"{description} {backend.Detail}");
+            }
+
             return cluster.LeaderId is { } leader
                 ? HealthCheckResult.Healthy($"Member {cluster.RespondingMemberId} answers; member {leader} leads.")
                 : new HealthCheckResult(

@@ -108,6 +108,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             // Another replica was faster, or the topic was removed and this replica is about to start over.
             OrdoRejectedException rejection => rejection.ErrorCode
                 is OrdoErrorCode.CheckpointOutdated
+                    or OrdoErrorCode.CheckpointIncomplete
                     or OrdoErrorCode.MessageNotFound
                     or OrdoErrorCode.TopicNotFound,
             _ => failure is OrdoException,

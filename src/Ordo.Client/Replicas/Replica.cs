@@ -252,7 +252,13 @@ internal sealed partial class Replica<TState>(
     )
     {
         var offset = await topic
-            .PublishAsync(json, KeyedCommandContentTypePrefix + keyHash, idempotencyKey, cancellationToken)
+            .PublishAsync(
+                json,
+                KeyedCommandContentTypePrefix + keyHash,
+                idempotencyKey,
+                expectedOffset: null,
+                cancellationToken
+            )
             .ConfigureAwait(false);
         Exception? failure = null;
         try

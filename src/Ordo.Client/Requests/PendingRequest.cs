@@ -5,11 +5,11 @@ using Google.Protobuf;
 namespace Ordo.Client.Requests;
 
 /// <summary>
-/// One caller that waits for ids: what it asked for, and the source of its <see cref="ValueTask{TResult}"/>.
+/// One request for IDs or one publication, and the source of its caller's <see cref="ValueTask{TResult}"/>.
 /// </summary>
 /// <remarks>
-/// Its lane decides under the lane's lock who ends it, and ends it outside. It goes back to the pool when the caller
-/// has taken the result. Times are timestamps of the client's clock.
+/// Its stream decides under a lock who completes it, and completes it outside the lock. It returns to the pool when the
+/// caller has consumed the result. Times are timestamps of the client's clock.
 /// </remarks>
 internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRange>, IValueTaskSource<long>
 {
@@ -23,48 +23,55 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     public bool MustExist { get; private set; }
 
     /// <summary>
-    /// What it publishes, one message or several, or for which documents it wants numbers; null when it asks for ids.
+    /// The messages to publish, or the request for formatted numbers. Null in a request for plain IDs.
     /// </summary>
     public IMessage? Payload { get; private set; }
 
-    /// <summary>What is not known while its outcome is not.</summary>
-    public string OutcomeUnknownPhrase =>
-        Payload is null or Protocol.V1.Issue ? "ids may have been given" : "the messages may have been published";
+    /// <summary>The offset that the first published message must get, or null for any.</summary>
+    public long? ExpectedOffset { get; private set; }
 
-    /// <summary>Why a member did not do it, as the last one said that was asked; null when none said so.</summary>
+    /// <summary>Describes what may have happened, for the message of an unknown outcome.</summary>
+    public string OutcomeUnknownPhrase =>
+        Payload is null or Protocol.V1.Issue ? "IDs may have been issued" : "the messages may have been published";
+
+    /// <summary>The message of the last "unavailable" reply, or null.</summary>
     public string? LastUnavailableMessage { get; set; }
 
-    /// <summary>Its number in the session of its lane.</summary>
+    /// <summary>The request's number in its session.</summary>
     public ulong RequestNumber { get; set; }
 
     public long Deadline { get; set; }
     public long StartedAt { get; private set; }
 
     /// <summary>
-    /// In how many places it may be done: how often it was sent, less the times a member said that it was not done.
+    /// How many attempts may have been executed: those that were sent, minus those known to have had no effect.
     /// </summary>
     public int UnresolvedAttemptCount { get; set; }
 
     public bool WasSent { get; set; }
 
-    /// <summary>How often a member did not do it or did not know; it spaces the repeats.</summary>
+    /// <summary>Whether it was sent on the current stream, and that attempt has no reply yet.</summary>
+    public bool IsAwaitingReply { get; set; }
+
+    /// <summary>How many attempts have failed with an error reply.</summary>
     public int RetryCount { get; set; }
 
-    /// <summary>When it is to be sent again; 0 when it does not wait for that.</summary>
+    /// <summary>When to send it again, or 0 if no retry is scheduled.</summary>
     public long RetryAt { get; set; }
 
     public CancellationToken CancellationToken { get; private set; }
 
-    /// <summary>The trace that it belongs to; null when nobody records one.</summary>
+    /// <summary>The caller's trace, or null if none is being recorded.</summary>
     public string? TraceParent { get; private set; }
 
-    /// <summary>Names the caller's task; to be read before anybody can end it.</summary>
+    /// <summary>The token of the caller's task.</summary>
     public short ValueTaskVersion => _completionSource.Version;
 
     public void Initialize(
         string name,
         int count,
         IMessage? payload,
+        long? expectedOffset,
         string? idempotencyKey,
         bool mustExist,
         long startedAt,
@@ -79,6 +86,8 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
             idempotencyKey,
             mustExist
         );
+        ExpectedOffset = expectedOffset;
+        IsAwaitingReply = false;
         (StartedAt, Deadline, CancellationToken) = (startedAt, deadline, cancellationToken);
         TraceParent = Activity.Current is { Recorded: true, IdFormat: ActivityIdFormat.W3C } activity
             ? activity.Id
@@ -86,7 +95,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         (UnresolvedAttemptCount, RetryCount, RetryAt, WasSent, LastUnavailableMessage) = (0, 0, 0, false, null);
     }
 
-    /// <summary>Lets the caller's token end the wait. When it has ended already, nothing is left behind.</summary>
+    /// <summary>Lets the caller's token end the wait.</summary>
     public void RegisterCancellation(SessionStream stream)
     {
         if (CancellationToken.CanBeCanceled)
@@ -116,7 +125,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         if (_outcomeSourceAfterCancel is { } abandoned)
         {
             abandoned.TrySetException(failure);
-            _ = abandoned.Task.Exception; // Seen: nobody need look at the outcome of what they cancelled.
+            _ = abandoned.Task.Exception; // A caller that has canceled need not observe the outcome.
         }
         else
         {
@@ -125,11 +134,9 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
     }
 
     /// <summary>
-    /// Detaches the caller, though its request is under way; <see cref="FailCallerTask"/> then tells it the exception.
+    /// Detaches the caller from a request that continues. Pass the exception to <see cref="FailCallerTask"/>.
     /// </summary>
-    /// <remarks>
-    /// Called under the lane's lock, so that nobody ends the request at the same time; the wait is ended outside.
-    /// </remarks>
+    /// <remarks>Call it under the stream's lock, so that the request cannot complete at the same time.</remarks>
     public Exception DetachCallerAndCreateException()
     {
         _outcomeSourceAfterCancel = new TaskCompletionSource<IdRange>(
@@ -164,11 +171,11 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
 
     private IdRange ConsumeResult(short token)
     {
-        // Before its end the request is in its lane's window, and must not go back to the pool.
+        // A pending request is still in its stream's window, and must not return to the pool.
         if (_completionSource.GetStatus(token) == ValueTaskSourceStatus.Pending)
         {
             throw new InvalidOperationException(
-                "The ids are not there yet. Await the call, or wait for what its AsTask() gives."
+                "The call has not completed. Await it, or wait for the task that AsTask() returns."
             );
         }
 
@@ -178,7 +185,7 @@ internal sealed class PendingRequest(RequestPool pool) : IValueTaskSource<IdRang
         }
         finally
         {
-            // A token that is being cancelled at this moment is done with this request when this returns.
+            // This waits for a cancellation callback that is running.
             _cancellationRegistration.Dispose();
             Debug.Assert(_completionSource.Version == token, "A result is taken once.");
             if (_outcomeSourceAfterCancel is null)

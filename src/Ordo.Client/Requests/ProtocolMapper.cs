@@ -1,3 +1,4 @@
+using System.Globalization;
 using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Protocol.V1;
@@ -18,6 +19,11 @@ internal static class ProtocolMapper
     /// </summary>
     public const string ResponseDiscardedReasonCode = "response-discarded";
 
+    public static Protocol.V1.ReadLevel ToProtoLevel(ReadLevel readLevel) =>
+        Enum.IsDefined(readLevel)
+            ? (Protocol.V1.ReadLevel)readLevel
+            : throw new ArgumentOutOfRangeException(nameof(readLevel), readLevel, "Use Linearizable or Local.");
+
     public static IdRange ToIdRange(NextItemReply item) =>
         ToIdRange(item.First, item.Last, item.Step, item.Replayed, item.KeyExpiresMs, item.Text, item.Date);
 
@@ -31,7 +37,12 @@ internal static class ProtocolMapper
             sequence.Step,
             sequence.Last,
             TimeSpan.FromMilliseconds(sequence.KeyRetentionMs)
-        );
+        )
+        {
+            Register = sequence.Register is { } register ? ToRegisterInfo(register) : null,
+            AlreadyExisted = sequence.Existed,
+            RemovedSequenceNextId = sequence.RemovedNext == 0 ? null : sequence.RemovedNext,
+        };
 
     public static TopicInfo ToTopicInfo(Topic topic) =>
         new(
@@ -43,7 +54,10 @@ internal static class ProtocolMapper
             ToTopicRetention(topic.Retention),
             topic.Checkpoint,
             new Dictionary<string, long>(topic.Consumers)
-        );
+        )
+        {
+            AlreadyExisted = topic.Existed,
+        };
 
     public static Protocol.V1.TopicRetention ToProtoRetention(TopicRetention retention) =>
         new()
@@ -67,91 +81,139 @@ internal static class ProtocolMapper
                     member.Voter,
                     member.Applied,
                     member.Address
-                )),
+                )
+                {
+                    Version = member.Version,
+                }),
             ]
-        );
+        )
+        {
+            Backend = reply.Backend is { } backend
+                ? new ClusterBackend(backend.Name, [.. backend.Endpoints], backend.Healthy, backend.Detail)
+                : null,
+        };
 
     public static OrdoRejectedException? ToRejectedExceptionOrNull(MemberCallException failure) =>
         ToRejectedExceptionOrNull(failure.StatusCode, failure.ReasonCode, failure.Message);
 
-    /// <summary>The exception for an answer that is a refusal; null when the outcome is open.</summary>
+    /// <summary>Returns the exception for a rejection, or null if the caller may retry or must find out more.</summary>
     /// <remarks>
-    /// A status without a word is no member's: it says nothing of the request, except that a server has no such method.
+    /// A status without an error code comes from the transport. It says nothing about the request, unless it reports
+    /// that the method does not exist.
     /// </remarks>
-    public static OrdoRejectedException? ToRejectedExceptionOrNull(StatusCode code, string reason, string detail) =>
-        (code, reason) switch
+    public static OrdoRejectedException? ToRejectedExceptionOrNull(StatusCode status, string reason, string detail)
+    {
+        if (status == StatusCode.Unimplemented)
         {
-            (StatusCode.Unimplemented, _) => new OrdoRejectedException(
+            return new OrdoRejectedException(
                 OrdoErrorCode.InvalidRequest,
                 $"This member is too old for the call: {detail}"
-            ),
-            (_, "" or ResponseDiscardedReasonCode or SessionNotFoundReasonCode) => null,
-            (StatusCode.Unauthenticated or StatusCode.PermissionDenied, _) => new OrdoRejectedException(
-                OrdoErrorCode.AccessDenied,
-                detail
-            ),
-            (StatusCode.InvalidArgument, _) => new OrdoRejectedException(OrdoErrorCode.InvalidRequest, detail),
-            (StatusCode.NotFound, "number-not-found") => new OrdoRejectedException(
-                OrdoErrorCode.NumberNotFound,
-                detail
-            ),
-            (StatusCode.FailedPrecondition, "number-voided") => new OrdoRejectedException(
-                OrdoErrorCode.NumberVoided,
-                detail
-            ),
-            (StatusCode.FailedPrecondition, "period-closed") => new OrdoRejectedException(
-                OrdoErrorCode.PeriodClosed,
-                detail
-            ),
-            (StatusCode.NotFound, "topic-not-found") => new OrdoRejectedException(OrdoErrorCode.TopicNotFound, detail),
-            (StatusCode.NotFound, "message-not-found") => new OrdoRejectedException(
-                OrdoErrorCode.MessageNotFound,
-                detail
-            ),
-            (StatusCode.FailedPrecondition, "checkpoint-outdated") => new OrdoRejectedException(
-                OrdoErrorCode.CheckpointOutdated,
-                detail
-            ),
-            (StatusCode.NotFound, _) => new OrdoRejectedException(OrdoErrorCode.SequenceNotFound, detail),
-            (StatusCode.AlreadyExists, _) => new OrdoRejectedException(OrdoErrorCode.ConfigurationMismatch, detail),
-            (StatusCode.OutOfRange, _) => new OrdoRejectedException(OrdoErrorCode.SequenceExhausted, detail),
-            (StatusCode.FailedPrecondition, "key-reused") => new OrdoRejectedException(
-                OrdoErrorCode.IdempotencyKeyReused,
-                detail
-            ),
-            (StatusCode.FailedPrecondition, "fenced-after-restore") => new OrdoRejectedException(
-                OrdoErrorCode.FencedAfterRestore,
-                detail
-            ),
-            (StatusCode.FailedPrecondition, "sequence-removed") => new OrdoRejectedException(
-                OrdoErrorCode.SequenceRemoved,
-                detail
-            ),
-            (StatusCode.FailedPrecondition, _) => new OrdoRejectedException(OrdoErrorCode.InvalidRequest, detail),
-            (StatusCode.ResourceExhausted, _) => new OrdoRejectedException(OrdoErrorCode.QuotaExceeded, detail),
-            _ => null,
+            );
+        }
+
+        if (!ErrorTable.TryParse(reason, out var code))
+        {
+            // A newer member can send a code that this client does not know. Its status still shows the kind.
+            var isRejection =
+                reason.Length > 0 && status is not (StatusCode.Unavailable or StatusCode.DeadlineExceeded);
+            return isRejection ? new OrdoRejectedException(OrdoErrorCode.Rejected, detail) : null;
+        }
+
+        // The client recovers from a lost session by opening a new one.
+        return
+            code != OrdoErrorCode.SessionNotFound
+            && ErrorTable.Get(code).Kind is ErrorKind.Rejected or ErrorKind.OffsetOutOfRange
+            ? new OrdoRejectedException(code, detail)
+            : null;
+    }
+
+    /// <inheritdoc cref="ErrorDefinition.IsStoredInSession"/>
+    public static bool IsRejectionStoredInSession(OrdoErrorCode errorCode) =>
+        ErrorTable.Get(errorCode).IsStoredInSession;
+
+    public static TopicMessage ToTopicMessage(Message message, ulong topicId) =>
+        new(
+            message.Offset,
+            message.Data.Memory,
+            message.Type,
+            DateTimeOffset.FromUnixTimeMilliseconds(message.TimeMs),
+            topicId
+        )
+        {
+            IsSkipped = message.Skipped,
         };
 
-    /// <summary>
-    /// Whether the cluster keeps a refusal as the answer of the request's number, wherever else it is under way.
-    /// </summary>
-    /// <remarks>
-    /// Any other refusal says only that this one copy was not done: another one that comes later may be.
-    /// </remarks>
-    public static bool IsRejectionStoredInSession(OrdoErrorCode errorCode) =>
-        errorCode
-            is OrdoErrorCode.SequenceNotFound
-                or OrdoErrorCode.ConfigurationMismatch
-                or OrdoErrorCode.SequenceExhausted
-                or OrdoErrorCode.IdempotencyKeyReused
-                or OrdoErrorCode.SequenceRemoved
-                or OrdoErrorCode.FencedAfterRestore
-                or OrdoErrorCode.TopicNotFound
-                or OrdoErrorCode.MessageNotFound
-                or OrdoErrorCode.CheckpointOutdated
-                or OrdoErrorCode.NumberNotFound
-                or OrdoErrorCode.NumberVoided
-                or OrdoErrorCode.PeriodClosed;
+    public static UpdateRetentionRequest ToUpdateRetentionRequest(string topic, TopicRetentionUpdate update)
+    {
+        var request = new UpdateRetentionRequest { Name = topic };
+        if (update.MaxMessages is { } maxMessages)
+        {
+            request.MaxMessages = maxMessages;
+        }
+
+        if (update.MaxBytes is { } maxBytes)
+        {
+            request.MaxBytes = maxBytes;
+        }
+
+        if (update.MaxAge is { } maxAge)
+        {
+            request.MaxAgeMs = (long)maxAge.TotalMilliseconds;
+        }
+
+        if (update.RequireCheckpoint is { } requireCheckpoint)
+        {
+            request.RequireCheckpoint = requireCheckpoint;
+        }
+
+        return request;
+    }
+
+    public static RegisterEntry ToRegisterEntry(RegisterLine line) =>
+        new(
+            line.Number,
+            line.Period,
+            line.Id,
+            ToDateOrNull(line.Date),
+            ToTimeOrNull(line.IssuedMs),
+            NullIfEmpty(line.Key),
+            line.HasVoidReason ? ToTimeOrNull(line.VoidedMs) : null,
+            line.HasVoidReason ? line.VoidReason : null
+        );
+
+    public static string? NullIfEmpty(string text) => text.Length == 0 ? null : text;
+
+    public static DateOnly? ToDateOrNull(string date) =>
+        date.Length == 0 ? null : DateOnly.ParseExact(date, "O", CultureInfo.InvariantCulture);
+
+    public static DateTimeOffset? ToTimeOrNull(long unixMs) => unixMs == 0 ? null : ToDateTimeOffset(unixMs);
+
+    private static RegisterInfo ToRegisterInfo(RegisterDetails register) =>
+        new(
+            register.Period.Length == 0
+                ? NumberPeriod.Never
+                : Enum.Parse<NumberPeriod>(register.Period, ignoreCase: true),
+            register.YearStart,
+            register.Chronological,
+            [
+                .. register.Formats.Select(format => new RegisterFormatInfo(
+                    NullIfEmpty(format.FromPeriod),
+                    format.Format
+                )),
+            ],
+            [.. register.Periods.Select(ToRegisterPeriodInfo)]
+        );
+
+    private static RegisterPeriodInfo ToRegisterPeriodInfo(RegisterPeriod period) =>
+        new(
+            period.Name,
+            period.Start,
+            period.Last,
+            NullIfEmpty(period.LastText),
+            period.FirstRetained,
+            period.VoidedCount,
+            ToTimeOrNull(period.ClosedMs)
+        );
 
     private static TopicRetention ToTopicRetention(Protocol.V1.TopicRetention retention) =>
         new(
@@ -173,6 +235,10 @@ internal static class ProtocolMapper
         (text.Length == 0 ? new IdRange(first, last, step) : new IdRange(first, last, text, date)) with
         {
             IsReplayed = isReplayed,
-            KeyExpiresAt = keyExpiresMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(keyExpiresMs),
+            KeyExpiresAt = ToTimeOrNull(keyExpiresMs),
         };
+
+    /// <summary>Limits the time to the end of the year 9999, the latest that .NET can represent.</summary>
+    private static DateTimeOffset ToDateTimeOffset(long unixMs) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 }

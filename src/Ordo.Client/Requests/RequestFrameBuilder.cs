@@ -2,22 +2,18 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>The frame that a lane fills again and again, so that sending allocates nothing.</summary>
+/// <summary>Refills one frame and its items for every write of a stream, so that sending allocates nothing.</summary>
 internal sealed class RequestFrameBuilder
 {
-    private const int MaxPayloadBytes = 512 * 1024; // Of messages: half of what members take in one frame. A longer message travels alone.
-
-    /// <summary>
-    /// Stands beside what older members do not see: they would give ids of a sequence, and refuse this count.
-    /// </summary>
-    private const uint CountSentinelForPayloadRequests = uint.MaxValue;
+    /// <summary>Half of the frame size that members accept. A larger message is sent in a frame of its own.</summary>
+    private const int MaxPayloadBytes = 512 * 1024;
 
     private readonly List<NextItem> _reusableItems = [];
     private int _payloadBytes;
 
     public NextFrame Frame { get; } = new();
 
-    /// <summary>Whether there is room for what a request brings along; there always is for the first one.</summary>
+    /// <summary>Whether the request's payload fits into the frame. The first payload always fits.</summary>
     public bool HasCapacityFor(PendingRequest request) =>
         request.Payload is not { } payload
         || payload is Issue
@@ -43,13 +39,16 @@ internal sealed class RequestFrameBuilder
         var item = _reusableItems[index];
         item.Number = request.RequestNumber;
         item.Name = request.SequenceOrTopicName;
-        item.Count =
-            request.Payload is not null ? CountSentinelForPayloadRequests
-            : request.RequestedIdCount == 1 ? 0
-            : (uint)request.RequestedIdCount;
+        item.Count = request.RequestedIdCount == 1 ? 0 : (uint)request.RequestedIdCount; // The default, 0, means 1.
         item.MustExist = request.MustExist;
         item.Key = request.IdempotencyKey ?? "";
         item.TraceParent = request.TraceParent ?? "";
+        item.ClearExpectOffset();
+        if (request.ExpectedOffset is { } expectedOffset)
+        {
+            item.ExpectOffset = expectedOffset;
+        }
+
         item.ClearPayload();
         if (request.Payload is Protocol.V1.NewMessage message)
         {

@@ -4,14 +4,14 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>The loop: connect, open the session, send again what waits, take answers, and over again.</summary>
+/// <summary>The receive loop, which also connects, opens the session and replaces a broken stream.</summary>
 internal sealed partial class SessionStream
 {
     private readonly Queue<(PendingRequest Request, IdRange Ids, Exception? Failure)> _undeliveredOutcomes = new();
     private int _openSessionRetryCount;
 
     /// <summary>
-    /// Runs the loop; when a fault of this library breaks it, who waits is told, and the next request starts it again.
+    /// Runs the loop. If a bug in this library ends it, the pending requests fail and the next request restarts it.
     /// </summary>
     private async Task RunReceiveLoopAndHandleFaultAsync()
     {
@@ -33,6 +33,7 @@ internal sealed partial class SessionStream
                 continue;
             }
 
+            var wasDrained = false;
             try
             {
                 await OpenStreamAndReceiveRepliesAsync(connection).ConfigureAwait(false);
@@ -46,11 +47,12 @@ internal sealed partial class SessionStream
             }
             catch (MemberCallException failure)
             {
+                wasDrained = failure.ReasonCode == ProtocolMapper.UnavailableReasonCode;
                 _connectionManager.ReportFailureAndDisconnect(connection, failure.Message);
             }
             finally
             {
-                OnStreamClosed();
+                OnStreamClosed(wasDrained);
             }
         }
     }
@@ -61,18 +63,18 @@ internal sealed partial class SessionStream
         (PendingRequest Request, IdRange Ids, Exception? Failure)[] completed;
         lock (_lock)
         {
-            _isReceiveLoopRunning = false; // The next request starts the loop again, which must not find what is told below.
-            completed = [.. _undeliveredOutcomes]; // Before the fault.
+            _isReceiveLoopRunning = false; // The next request restarts the loop, which must find an empty queue.
+            completed = [.. _undeliveredOutcomes]; // These arrived before the fault.
             _undeliveredOutcomes.Clear();
             pending = RemoveFailedRequestsLocked(
                 (_, request, _) =>
                     request.UnresolvedAttemptCount == 0
                         ? new OrdoUnavailableException(
-                            "The client failed before the request had left. Ask again, and report the inner exception.",
+                            "The client failed before the request was executed. Retry, and report the inner exception.",
                             fault
                         )
                         : new OrdoOutcomeUnknownException(
-                            $"The client failed while the request was under way: {request.OutcomeUnknownPhrase}. Report the inner exception.",
+                            $"The client failed while the request was in flight: {request.OutcomeUnknownPhrase}. Report the inner exception.",
                             fault
                         ),
                 now: 0
@@ -87,7 +89,7 @@ internal sealed partial class SessionStream
         FailRequests(pending);
     }
 
-    /// <summary>Whether somebody waits; otherwise the loop has ended, and the next request starts it again.</summary>
+    /// <summary>Returns whether the loop must continue. Otherwise, the next request restarts it.</summary>
     private bool UpdateReceiveLoopRunningFlag()
     {
         lock (_lock)
@@ -98,7 +100,7 @@ internal sealed partial class SessionStream
         }
     }
 
-    /// <summary>Serves over one connection until its stream ends, mostly with a <see cref="MemberCallException"/>.</summary>
+    /// <summary>Runs one stream until it ends, usually with a <see cref="MemberCallException"/>.</summary>
     private async Task OpenStreamAndReceiveRepliesAsync(MemberConnection connection)
     {
         if (_sessionId == 0 && !await TryOpenSessionAsync(connection).ConfigureAwait(false))
@@ -114,7 +116,7 @@ internal sealed partial class SessionStream
             {
                 if (!HandleReplyFrame(call.ResponseStream.Current, connection))
                 {
-                    return; // The session has ended, and nothing waits in it any more: a new one on a new stream.
+                    return; // The session has ended. The next stream uses a new one.
                 }
             }
         }
@@ -124,17 +126,15 @@ internal sealed partial class SessionStream
         }
         catch (ObjectDisposedException disposed)
         {
-            // Somebody found the member broken, or this stream did.
+            // The connection was closed after a failure or a stall.
             throw new MemberCallException(StatusCode.Unavailable, "its connection was closed.", disposed);
         }
 
         throw new MemberCallException(StatusCode.Unavailable, "it ended the stream.");
     }
 
-    /// <summary>
-    /// Opens the session; false when the member answers that it does not, and after a pause the loop comes again.
-    /// </summary>
-    /// <remarks>Such a connection is sound, and stays, so that nobody else's calls suffer.</remarks>
+    /// <summary>Opens the session. Returns false if the member replied with an error.</summary>
+    /// <remarks>The connection stays open in that case, because it works and other calls share it.</remarks>
     private async Task<bool> TryOpenSessionAsync(MemberConnection connection)
     {
         try
@@ -161,11 +161,37 @@ internal sealed partial class SessionStream
         catch (MemberCallException failure) when (failure.ReasonCode.Length > 0)
         {
             _connectionManager.ReportUnavailableResponse(connection);
-            await Task.Delay(ComputeRetryDelay(_openSessionRetryCount++), _settings.Clock, _clientClosingToken)
+            FailRequestsThatCannotWaitForSession(failure.Message);
+            await Task.Delay(
+                    _settings.RetryPolicy.GetDelay(_openSessionRetryCount++),
+                    _settings.Clock,
+                    _clientClosingToken
+                )
                 .ConfigureAwait(false);
         }
 
         return false;
+    }
+
+    /// <summary>Counts a failure to open the session as a failed attempt of each request that needs it.</summary>
+    private void FailRequestsThatCannotWaitForSession(string reason)
+    {
+        List<(PendingRequest Request, Exception Failure)>? failed;
+        lock (_lock)
+        {
+            failed = RemoveFailedRequestsLocked(
+                (_, request, now) =>
+                {
+                    request.LastUnavailableMessage = reason;
+                    var remaining = _settings.Clock.GetElapsedTime(now, request.Deadline);
+                    var mayRetry = _settings.RetryPolicy.AllowsRetry(request.RetryCount++, remaining);
+                    return mayRetry ? null : CreateTimeoutException(request);
+                },
+                _settings.Clock.GetTimestamp()
+            );
+        }
+
+        FailRequests(failed);
     }
 
     private void OnStreamOpened(MemberConnection connection, IClientStreamWriter<NextFrame> stream)
@@ -176,7 +202,7 @@ internal sealed partial class SessionStream
             _connection = connection;
             _requestStream = stream;
             _lastReplyAt = _settings.Clock.GetTimestamp();
-            _nextRequestNumberToSend = _requestWindow.LowestPendingRequestNumber; // Everything that waits goes out again.
+            _nextRequestNumberToSend = _requestWindow.LowestPendingRequestNumber; // Resend all pending requests.
             for (
                 var number = _requestWindow.LowestPendingRequestNumber;
                 number < _requestWindow.NextRequestNumber;
@@ -202,15 +228,32 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Forgets the stream, and ends what was sent in a session that has ended: it cannot be asked for again.
+    /// Forgets the stream. If the session has ended, fails the requests that cannot safely be repeated in a new one.
     /// </summary>
-    private void OnStreamClosed()
+    /// <param name="wasDrained">
+    /// Whether the member itself ended the stream as unavailable. It then has replied to every request that it
+    /// accepted, so a request without a reply was not executed.
+    /// </param>
+    private void OnStreamClosed(bool wasDrained)
     {
         List<(PendingRequest Request, Exception Failure)>? failed = null;
         lock (_lock)
         {
             _requestStream = null;
             _connection = null;
+            for (
+                var number = _requestWindow.LowestPendingRequestNumber;
+                number < _requestWindow.NextRequestNumber;
+                number++
+            )
+            {
+                if (_requestWindow.Find(number) is { IsAwaitingReply: true } unanswered)
+                {
+                    unanswered.IsAwaitingReply = false;
+                    unanswered.UnresolvedAttemptCount -= wasDrained ? 1 : 0;
+                }
+            }
+
             if (_isSessionLost)
             {
                 _isSessionLost = false;
@@ -227,7 +270,7 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Takes the answers of one frame, and tells the callers; false when the stream is to end, for a new session.
+    /// Completes the callers of one reply frame. Returns false if the stream must end for a new session.
     /// </summary>
     private bool HandleReplyFrame(NextReplyFrame frame, MemberConnection connection)
     {
@@ -264,7 +307,8 @@ internal sealed partial class SessionStream
 
     private void DeliverQueuedOutcomes()
     {
-        while (_undeliveredOutcomes.TryDequeue(out var completion)) // Taken out before: a request that was told may be another caller's already.
+        // Dequeue first, because the pool can hand a completed request to another caller at once.
+        while (_undeliveredOutcomes.TryDequeue(out var completion))
         {
             CompleteRequest(completion.Request, completion.Ids, completion.Failure);
         }
@@ -284,6 +328,7 @@ internal sealed partial class SessionStream
 
     private void HandleReply(PendingRequest request, NextItemReply item)
     {
+        request.IsAwaitingReply = false;
         switch ((StatusCode)item.Code)
         {
             case StatusCode.OK:
@@ -293,12 +338,6 @@ internal sealed partial class SessionStream
             case StatusCode.Unavailable:
                 request.UnresolvedAttemptCount--;
                 request.LastUnavailableMessage = item.Detail;
-                ScheduleRetry(request);
-                break;
-            case StatusCode.InvalidArgument when request.Payload is not null: // All else that a member could refuse so was checked here.
-                request.UnresolvedAttemptCount--;
-                request.LastUnavailableMessage ??=
-                    "A member runs a version that knows no topics. Update it, then they can be used.";
                 ScheduleRetry(request);
                 break;
             case StatusCode.FailedPrecondition when item.Reason == ProtocolMapper.SessionNotFoundReasonCode:
@@ -314,7 +353,7 @@ internal sealed partial class SessionStream
                 RemoveRequestAndQueueFailure(
                     request,
                     new OrdoOutcomeUnknownException(
-                        $"The cluster no longer has the answer of the request: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
+                        $"The cluster no longer stores the response to the request: {request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
                     )
                 );
                 break;
@@ -324,8 +363,8 @@ internal sealed partial class SessionStream
         }
     }
 
-    // A refusal that the cluster does not keep says only that this copy of the request was not done. While others may
-    // be under way, it is asked again with the same number, as it is when nothing is known.
+    // A rejection that the session does not store says only that this attempt was not executed. While an earlier
+    // attempt is unresolved, the request is retried with the same number, as it is after an unknown outcome.
     private void FailOrRetryAfterErrorReply(PendingRequest request, NextItemReply item)
     {
         if (
@@ -380,27 +419,25 @@ internal sealed partial class SessionStream
             _scheduledRetryCount++;
         }
 
-        var delay = ComputeRetryDelay(request.RetryCount++);
+        var remaining = _settings.Clock.GetElapsedTime(_settings.Clock.GetTimestamp(), request.Deadline);
+        if (!_settings.RetryPolicy.AllowsRetry(request.RetryCount, remaining))
+        {
+            // The next timer tick fails the request, because it handles deadlines before retries.
+            request.Deadline = _settings.Clock.GetTimestamp();
+            request.RetryAt = long.MaxValue;
+            return;
+        }
+
+        var delay = _settings.RetryPolicy.GetDelay(request.RetryCount++, remaining);
         request.RetryAt =
             _settings.Clock.GetTimestamp() + (long)(delay.TotalSeconds * _settings.Clock.TimestampFrequency);
     }
 
-    /// <summary>A random pause below a bound that doubles with each repeat before.</summary>
-    private TimeSpan ComputeRetryDelay(int retryCount)
-    {
-        var maxSeconds = Math.Min(
-            InitialRetryDelay.TotalSeconds * (1 << Math.Min(retryCount, 10)),
-            MaxRetryDelay.TotalSeconds
-        );
-        return TimeSpan.FromSeconds(maxSeconds * (0.5 + (_settings.Random.NextDouble() / 2)));
-    }
-
-    /// <summary>
-    /// Ends what waits when no member can be used any more; where only trust is missing, what was sent waits for it.
-    /// </summary>
+    /// <summary>Fails all pending requests if no member can ever be used again.</summary>
+    /// <remarks>A TLS or authentication problem can be fixed, so requests that were sent keep waiting.</remarks>
     private void FailRequestsIfNoUsableMember()
     {
-        if (_connectionManager.ClusterMismatchError is not { } clusterMismatch)
+        if (_connectionManager.PermanentError is not { } error)
         {
             if (_connectionManager.CertificateTrustError is { } trustError)
             {
@@ -415,7 +452,7 @@ internal sealed partial class SessionStream
         {
             failed = RemoveFailedRequestsLocked(
                 (_, request, _) =>
-                    request.UnresolvedAttemptCount == 0 ? clusterMismatch : CreateNoUsableMemberException(request),
+                    request.UnresolvedAttemptCount == 0 ? error : CreateNoUsableMemberException(request, error),
                 now: 0
             );
         }
@@ -437,13 +474,14 @@ internal sealed partial class SessionStream
         FailRequests(failed);
     }
 
-    private static OrdoOutcomeUnknownException CreateNoUsableMemberException(PendingRequest request) =>
+    private static OrdoOutcomeUnknownException CreateNoUsableMemberException(PendingRequest request, Exception cause) =>
         new(
-            $"No member of the cluster is left while the outcome of the request is not known: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
+            $"No member of the cluster is left to report the result: {request.OutcomeUnknownPhrase}. {cause.Message}",
+            cause
         );
 
     private static OrdoOutcomeUnknownException CreateSessionEndedException(PendingRequest request) =>
         new(
-            $"The session of the request ended while its outcome was not known: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
+            $"The session of the request ended while its outcome was not known: {request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
         );
 }

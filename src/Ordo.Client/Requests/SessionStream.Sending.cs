@@ -4,10 +4,10 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>The pump.</summary>
+/// <summary>The send loop.</summary>
 internal sealed partial class SessionStream
 {
-    // Behind the callers that are being told just now: what they ask next goes into the same frame.
+    // This runs after the callers that were just completed, so their next requests share one frame.
     void IThreadPoolWorkItem.Execute() => _ = SendLoopAsync();
 
     private void StartSendLoop(bool runInline)
@@ -23,7 +23,7 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Sends until nothing is left to send. There is one pump at a time: who sets <see cref="_isSendLoopRunning"/> starts it.
+    /// Sends until nothing is left. Only the thread that sets <see cref="_isSendLoopRunning"/> starts this loop.
     /// </summary>
     private async Task SendLoopAsync()
     {
@@ -65,7 +65,7 @@ internal sealed partial class SessionStream
     }
 
     /// <summary>
-    /// Whether the next stream is there already, over which everything is sent again; the reader sees why one ended.
+    /// After a failed write, returns whether a new stream is already open. The receive loop reports the failure.
     /// </summary>
     private bool ContinueSendingIfStreamReplaced(IClientStreamWriter<NextFrame> failedStream)
     {
@@ -76,10 +76,10 @@ internal sealed partial class SessionStream
         }
     }
 
-    /// <summary>
-    /// Makes the stream, whichever there is by now, give way to one that begins with everything that waits.
-    /// </summary>
-    /// <remarks>The pump broke by a fault of this library: what was in the frame may have left or not.</remarks>
+    /// <summary>Closes the connection, so that a new stream repeats all pending requests.</summary>
+    /// <remarks>
+    /// The send loop failed because of a bug in this library. Its last frame may or may not have been sent.
+    /// </remarks>
     private void OnSendLoopFaulted()
     {
         MemberConnection? connection;
@@ -95,7 +95,7 @@ internal sealed partial class SessionStream
         }
     }
 
-    /// <summary>What is to be sent now; null when the pump has ended.</summary>
+    /// <summary>Returns the next frame to send, or null after marking the send loop as stopped.</summary>
     private (NextFrame Frame, IClientStreamWriter<NextFrame> Stream)? BuildNextFrame()
     {
         lock (_lock)
@@ -150,6 +150,7 @@ internal sealed partial class SessionStream
     {
         _resentRequestCountInFrame += request.WasSent ? 1 : 0;
         request.WasSent = true;
+        request.IsAwaitingReply = true;
         request.UnresolvedAttemptCount++;
         _frameBuilder.Add(request);
     }

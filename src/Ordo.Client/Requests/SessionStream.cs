@@ -4,18 +4,17 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>One session and its stream: up to <see cref="RequestWindow.Capacity"/> callers at a time.</summary>
+/// <summary>
+/// One client session and its stream, for up to <see cref="RequestWindow.Capacity"/> concurrent requests.
+/// </summary>
 /// <remarks>
-/// Callers put their requests into the window; one pump at a time sends what gathered while it sent the frame before,
-/// and a loop takes the answers. When the stream breaks, everything that waits is sent again over the next one with its
-/// number, and the cluster does each number once. Everything that is shared changes under one lock; callers are told
+/// Callers add their requests to the window. A send loop batches all requests that arrived during its previous write,
+/// and a receive loop handles the replies. If the stream breaks, the next stream repeats every pending request with the
+/// same number, and the cluster executes each number once. One lock protects all shared state. Callers are completed
 /// outside it.
 /// </remarks>
 internal sealed partial class SessionStream : IThreadPoolWorkItem
 {
-    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(250);
-
     private readonly MemberConnectionManager _connectionManager;
     private readonly ClientSettings _settings;
     private readonly Lock _lock = new();
@@ -44,7 +43,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         _clientClosingToken = closingToken;
     }
 
-    /// <summary>The session, to end it; 0 when there is none.</summary>
+    /// <summary>The ID of the session, or 0 if none is open.</summary>
     public ulong SessionId => _sessionId;
 
     public Task ReceiveLoopTask => _receiveLoopTask;
@@ -62,7 +61,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
     public bool IsIdle => PendingRequestCount == 0;
 
-    /// <summary>Takes a request. False when the window is full, or the client is closed.</summary>
+    /// <summary>Adds a request. Returns false if the window is full or the client is closed.</summary>
     public bool TryAddRequest(PendingRequest request)
     {
         bool startSendLoop;
@@ -75,7 +74,9 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             }
 
             _requestWindow.Add(request);
-            runInline = _requestWindow.Count == 1 && _outcomeCountInLastReplyFrame <= 1; // The first of many who were told together is alone for a moment only.
+
+            // After a reply frame has completed several callers, more requests are about to follow this one.
+            runInline = _requestWindow.Count == 1 && _outcomeCountInLastReplyFrame <= 1;
             if (_requestWindow.Count == 1)
             {
                 _lastReplyAt = _settings.Clock.GetTimestamp();
@@ -114,7 +115,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
             {
                 RemoveRequest(request);
                 exception = new OperationCanceledException(
-                    "The wait was cancelled before the request had left: nothing was done.",
+                    "The call was canceled before its request was executed. Nothing happened.",
                     request.CancellationToken
                 );
             }
@@ -128,7 +129,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// Ends requests whose time is over, sends again what is due, and leaves a member that does not answer.
+    /// Fails expired requests, sends the retries that are due, and disconnects from a stalled member.
     /// </summary>
     public void ProcessTimeoutsAndRetries(long now)
     {
@@ -159,7 +160,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         FailRequests(failed);
         if (stalledConnection is not null)
         {
-            _connectionManager.ReportFailureAndDisconnect(stalledConnection, "it leaves requests without an answer.");
+            _connectionManager.ReportFailureAndDisconnect(stalledConnection, "it has stopped replying.");
         }
 
         if (startSendLoop)
@@ -208,9 +209,9 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
     private static OrdoException CreateClosedException(PendingRequest request) =>
         request.UnresolvedAttemptCount == 0
-            ? new OrdoUnavailableException("The client was closed before the request had left.")
+            ? new OrdoUnavailableException("The client was closed before the request was executed.")
             : new OrdoOutcomeUnknownException(
-                $"The client was closed while the request was under way: {request.OutcomeUnknownPhrase}."
+                $"The client was closed while the request was in flight: {request.OutcomeUnknownPhrase}."
             );
 
     private static void FailRequests(List<(PendingRequest Request, Exception Failure)>? failed)
@@ -223,20 +224,20 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
 
     private OrdoException CreateTimeoutException(PendingRequest request)
     {
-        if (_connectionManager.ClusterMismatchError is { } clusterMismatch && request.UnresolvedAttemptCount == 0)
+        if (_connectionManager.PermanentError is { } permanentError && request.UnresolvedAttemptCount == 0)
         {
-            return clusterMismatch;
+            return permanentError;
         }
 
         var timeoutPhrase = $"within {_settings.CallTimeout.TotalSeconds:0.###} s";
         return request.UnresolvedAttemptCount == 0
             ? new OrdoUnavailableException(
-                $"No member took the request {timeoutPhrase}: none of it was done. Last: {request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
+                $"No member accepted the request {timeoutPhrase}. Nothing happened. Last: {request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
             )
             : new OrdoOutcomeUnknownException(
                 request.IdempotencyKey is null
-                    ? $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Give requests a key to be able to ask again."
-                    : $"The outcome was not seen {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Ask again with the same key to learn it."
+                    ? $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
+                    : $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Retry with the same idempotency key to get the result."
             );
     }
 

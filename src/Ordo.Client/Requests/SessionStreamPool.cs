@@ -2,12 +2,14 @@ using Ordo.Client.Connections;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>The lanes of a client: one for up to 1 024 callers at a time, and another one when that is full.</summary>
+/// <summary>
+/// The streams of a client. Each serves up to 1,024 concurrent requests, and another is added when all are full.
+/// </summary>
 internal sealed class SessionStreamPool
 {
-    private const int MaxStreams = 64; // 65 536 requests under way: what a member lets wait at most.
+    private const int MaxStreams = 64; // A member accepts at most 65,536 pending requests.
 
-    /// <summary>How exactly time-outs and pauses are kept.</summary>
+    /// <summary>The precision of deadlines and retry delays.</summary>
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly MemberConnectionManager _connectionManager;
@@ -37,11 +39,14 @@ internal sealed class SessionStreamPool
         );
     }
 
+    /// <summary>The session of each stream, or 0 for a stream that has none.</summary>
+    public IEnumerable<ulong> SessionIds => _streams.Select(stream => stream.SessionId);
+
     public int RunningStreamCount => _streams.Count(stream => !stream.ReceiveLoopTask.IsCompleted);
 
     public int PendingRequestCount => _streams.Sum(stream => stream.PendingRequestCount);
 
-    /// <summary>Puts a request into a lane with room, or ends it when there is none.</summary>
+    /// <summary>Adds a request to a stream with free capacity, or fails it if there is none.</summary>
     public void SubmitRequest(PendingRequest request)
     {
         if (AssignToStream(request, out var failure) is not { } stream)
@@ -57,7 +62,7 @@ internal sealed class SessionStreamPool
         }
     }
 
-    /// <summary>Ends all requests; no lane takes another one.</summary>
+    /// <summary>Fails all requests. No stream accepts another one.</summary>
     public IReadOnlyList<SessionStream> Close()
     {
         _tickTimer.Dispose();
@@ -72,12 +77,8 @@ internal sealed class SessionStreamPool
         }
     }
 
-    public async Task<IReadOnlyList<ulong>> CloseAndGetSessionIdsAsync()
-    {
-        var streams = Close();
-        await Task.WhenAll(streams.Select(stream => stream.ReceiveLoopTask)).ConfigureAwait(false);
-        return [.. streams.Select(stream => stream.SessionId)];
-    }
+    /// <summary>Fails all requests, and waits until no stream can open a session anymore.</summary>
+    public Task CloseAsync() => Task.WhenAll(Close().Select(stream => stream.ReceiveLoopTask));
 
     private SessionStream? AssignToStream(PendingRequest request, out Exception? failure)
     {

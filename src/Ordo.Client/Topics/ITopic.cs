@@ -1,105 +1,181 @@
 namespace Ordo.Client;
 
 /// <summary>
-/// Messages in one order for all readers: each has an offset, 1, 2, 3 … without a gap, and can be read again.
+/// A stored series of messages that all readers see in the same order, with the gap-free offsets 1, 2, 3 and so on.
 /// </summary>
 /// <remarks>
-/// Calls go on with another member as those of <see cref="ISequence"/> do. The first message creates a topic without
-/// limits, unless the client was told that it must exist. There are more ways to publish and to read in
-/// <see cref="TopicExtensions"/>.
+/// Calls are retried like those of <see cref="ISequence"/>. By default, the first message creates a topic with
+/// unlimited retention. <see cref="TopicExtensions"/> has more ways to publish and read.
 /// </remarks>
 public interface ITopic
 {
-    /// <summary>Its name.</summary>
+    /// <summary>Gets the name of the topic.</summary>
     string Name { get; }
 
-    /// <summary>Publishes one message and gives its offset.</summary>
-    /// <param name="data">At most 1 000 000 bytes. They are copied before the call returns.</param>
+    /// <summary>Publishes one message.</summary>
+    /// <param name="data">
+    /// At most 1,000,000 bytes, which are copied before the call that publishes them returns.
+    /// </param>
     /// <param name="contentType">
-    /// Such as <c>application/json</c>: at most 200 visible ASCII characters; empty when nobody need know.
+    /// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
     /// </param>
     /// <param name="idempotencyKey">
-    /// As for ids: the same key gets the same offset from any process, for 7 days; null for none.
+    /// A key of 1 to 200 visible ASCII characters, or null. For 7 days, a retry with the same key returns the same
+    /// offset in any process.
     /// </param>
-    /// <inheritdoc cref="PublishAsync(IReadOnlyList{NewMessage}, string?, CancellationToken)" path="/exception"/>
+    /// <param name="expectedOffset">
+    /// The offset that the message must get, at least 1, or null for any. Otherwise, the call is rejected with
+    /// <see cref="OrdoErrorCode.OffsetMismatch"/>. A retry with the same idempotency key gets its stored result without
+    /// this check.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The offset of the message.</returns>
+    /// <inheritdoc cref="PublishAsync(IReadOnlyList{NewMessage}, string?, long?, CancellationToken)" path="/exception"/>
     ValueTask<long> PublishAsync(
         ReadOnlyMemory<byte> data,
         string contentType = "",
         string? idempotencyKey = null,
+        long? expectedOffset = null,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Appends messages, all or none, one behind the other, and gives their offsets.</summary>
-    /// <param name="messages">1 to 1000, of together at most 1 000 000 bytes.</param>
+    /// <summary>Publishes several messages atomically, at consecutive offsets.</summary>
+    /// <param name="messages">1 to 1,000 messages with at most 1,000,000 bytes in total.</param>
     /// <param name="idempotencyKey">
-    /// As for ids: the same key gets the same offsets from any process, for 7 days; null for none.
+    /// A key of 1 to 200 visible ASCII characters, or null. For 7 days, a retry with the same key returns the same
+    /// offsets in any process.
     /// </param>
+    /// <param name="expectedOffset">
+    /// The offset that the first message must get, at least 1, or null for any. Otherwise, the call is rejected with
+    /// <see cref="OrdoErrorCode.OffsetMismatch"/>. A retry with the same idempotency key gets its stored result without
+    /// this check.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The offsets of the messages.</returns>
     /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
-    /// <exception cref="OrdoUnavailableException">Nothing was published.</exception>
     /// <exception cref="OrdoRejectedException">
-    /// Nothing was published, and asking again changes nothing: there is no room, …
+    /// Nothing was published, for example because of the expected offset or a quota.
     /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
-    /// They may have been published: the time-out passed after the request had left.
+    /// The messages may have been published. Retry with the same idempotency key.
     /// </exception>
-    /// <exception cref="OperationCanceledException">
-    /// The token was cancelled; an <see cref="OrdoCanceledException"/> when the request had left.
+    /// <exception cref="OrdoCanceledException">
+    /// The call was canceled after its request was sent. The exception reports the eventual outcome.
     /// </exception>
+    /// <exception cref="OperationCanceledException">The call was canceled, and nothing happened.</exception>
     ValueTask<IdRange> PublishAsync(
         IReadOnlyList<NewMessage> messages,
         string? idempotencyKey = null,
+        long? expectedOffset = null,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>The messages from a place on, and then each new one as it comes; it ends by its token only.</summary>
+    /// <summary>Reads the stored messages from a cursor, and then each new message as it is published.</summary>
     /// <remarks>
-    /// It goes on with another member when one dies, and waits while there is none. To do what a message says exactly
-    /// once, keep <see cref="TopicMessage.NextCursor"/> in the same transaction as its effects, and begin there the next
-    /// time.
+    /// The read fails over to another member, and waits while none is available. To process each message exactly once,
+    /// store <see cref="TopicMessage.NextCursor"/> in the same transaction as its effects, and resume from there.
     /// </remarks>
     /// <param name="from">
     /// Where to begin, at most at the offset of the next message to be published. The default is the first retained
     /// message. A read from the start waits for a topic that does not exist yet, unless the topic must exist.
     /// </param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The messages in order. The enumeration ends only with an exception, such as a cancellation.</returns>
     /// <exception cref="OrdoRejectedException">The topic was removed, or it does not exist and must.</exception>
     /// <exception cref="OrdoOffsetOutOfRangeException">
     /// The messages were trimmed, the topic was recreated or restored, or the offset is beyond the end of the topic.
     /// </exception>
-    /// <exception cref="OrdoUnavailableException">No member answered in time at the beginning.</exception>
+    /// <exception cref="OrdoUnavailableException">
+    /// The read could not begin before the timeout, or the embedded member has stopped.
+    /// </exception>
     IAsyncEnumerable<TopicMessage> ReadAsync(TopicCursor from = default, CancellationToken cancellationToken = default);
 
-    /// <summary>Creates the topic; that it is there already with the same limits is no error.</summary>
-    /// <param name="retention">What lets its oldest messages go; null for none.</param>
-    /// <exception cref="OrdoRejectedException">It has other limits, or there is no room for it.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not created.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been created; asking again is safe.</exception>
+    /// <summary>Reads one page of at most 1,000 messages, and optionally waits for the first one.</summary>
+    /// <param name="from">
+    /// Where to begin. The default is the consumer's stored offset, or else the first retained message.
+    /// </param>
+    /// <param name="maxCount">The maximum number of messages, at least 1. A page also ends at 256 KiB.</param>
+    /// <param name="wait">How long to wait if there is no message yet, up to 5 minutes. It extends the timeout.</param>
+    /// <param name="consumer">
+    /// A consumer, which is created if necessary, or null for none. If <paramref name="from"/> is given, it is first
+    /// stored as the consumer's offset, which acknowledges all earlier messages.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The page. It is empty if no message arrived in time.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">The topic does not exist.</exception>
+    /// <exception cref="OrdoOffsetOutOfRangeException">The read cannot continue at the cursor.</exception>
+    /// <exception cref="OrdoUnavailableException">
+    /// No member answered in time. The consumer's offset may have been stored nevertheless.
+    /// </exception>
+    Task<TopicMessagePage> ReadPageAsync(
+        TopicCursor from = default,
+        int maxCount = 1000,
+        TimeSpan wait = default,
+        string? consumer = null,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Changes some retention limits and keeps the others. Messages may be trimmed at once.</summary>
+    /// <remarks>The member reads and then replaces the limits, so a concurrent update can be lost.</remarks>
+    /// <param name="update">The limits to change.</param>
+    /// <param name="cancellationToken">Ends the wait. The limits may still be changed.</param>
+    /// <returns>The topic after the change.</returns>
+    /// <exception cref="OrdoRejectedException">The topic does not exist, or a limit is invalid.</exception>
+    /// <exception cref="OrdoUnavailableException">The limits were not changed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The limits may have been changed. A retry is safe.</exception>
+    Task<TopicInfo> UpdateRetentionAsync(TopicRetentionUpdate update, CancellationToken cancellationToken = default);
+
+    /// <summary>Creates the topic. It succeeds if the topic exists with the same retention.</summary>
+    /// <param name="retention">When old messages are trimmed, or null to keep all of them.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The topic.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The topic exists with another retention, or a quota is exhausted.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<TopicInfo> CreateAsync(TopicRetention? retention = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Gives the topic other limits, which may let messages go at once.</summary>
-    /// <exception cref="OrdoRejectedException">There is no such topic.</exception>
-    /// <exception cref="OrdoUnavailableException">They were not changed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">They may have been changed; asking again is safe.</exception>
+    /// <summary>Replaces the retention of the topic, which can trim messages immediately.</summary>
+    /// <param name="retention">The new retention.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The changed topic.</returns>
+    /// <exception cref="OrdoRejectedException">The topic does not exist.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default);
 
-    /// <summary>How it stands; null when there is no such topic.</summary>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <summary>Reads the offsets, retention and consumers of the topic.</summary>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The topic, or null if it does not exist.</returns>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<TopicInfo?> GetAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>Removes the topic with all that belongs to it. False when there was none.</summary>
-    /// <exception cref="OrdoUnavailableException">It was not removed.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been removed.</exception>
+    /// <summary>Removes the topic with its messages, consumers and checkpoints.</summary>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>False if the topic did not exist.</returns>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect.</exception>
     Task<bool> RemoveAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Keeps the place of a reader under its name in the cluster.</summary>
-    /// <param name="consumer">As a topic's name.</param>
-    /// <param name="cursor">Where it goes on, as <see cref="TopicMessage.NextCursor"/> says; 0 forgets the reader.</param>
-    /// <param name="allowRewind">Whether it may also go back; else a late confirmation changes nothing.</param>
-    /// <exception cref="OrdoRejectedException">There is no such topic, or the offset is beyond its end.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not kept.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been kept; asking again is safe.</exception>
+    /// <summary>Stores the offset of a named consumer in the cluster.</summary>
+    /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
+    /// <param name="cursor">
+    /// The next message to read, usually <see cref="TopicMessage.NextCursor"/>. Offset 0 removes the consumer.
+    /// </param>
+    /// <param name="allowRewind">Whether the offset may decrease. By default, a lower offset changes nothing.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>A task that completes when the offset is stored.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">The topic does not exist, or the offset is beyond its end.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task SetConsumerOffsetAsync(
         string consumer,
         TopicCursor cursor,
@@ -107,64 +183,75 @@ public interface ITopic
         CancellationToken cancellationToken = default
     );
 
-    /// <summary>
-    /// Lets replicas go on behind a message that they cannot apply. If one has applied it, they differ from then on.
-    /// </summary>
+    /// <summary>Makes replicas skip a message that they cannot apply.</summary>
+    /// <remarks>If any replica has already applied the message, the replicas diverge.</remarks>
     /// <param name="offset">The offset of the message.</param>
     /// <param name="topicId">The ID of the topic that the offset belongs to, or 0 for any topic of this name.</param>
-    /// <param name="cancellationToken">Ends the wait. The message may still be skipped.</param>
-    /// <exception cref="OrdoRejectedException">There is no such message.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not skipped.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been skipped; asking again is safe.</exception>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>A task that completes when the message is marked as skipped.</returns>
+    /// <exception cref="OrdoRejectedException">The message does not exist.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default);
 
-    /// <summary>
-    /// Saves a state that stands for all messages up to an offset. The last two stay, and the messages between.
-    /// </summary>
+    /// <summary>Saves a state that covers all messages up to an offset.</summary>
+    /// <remarks>The topic keeps its last two checkpoints and the messages between them.</remarks>
     /// <param name="checkpoint">
     /// The state, of at most 64 MiB, and the offset of the last message that it covers. The offset must not be below
-    /// that of the newest checkpoint. The topic's ID gets the state rejected if the topic was recreated or restored.
+    /// that of the newest checkpoint. If the topic ID is set, the state is rejected after the topic was recreated or
+    /// restored.
     /// </param>
-    /// <param name="cancellationToken">Ends the wait. The checkpoint may still be saved.</param>
-    /// <exception cref="OrdoRejectedException">There is a newer one, no such message, or no room.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not saved.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been saved; asking again is safe.</exception>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>A task that completes when the checkpoint is saved.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// A newer checkpoint exists, the message does not exist, or a quota is exhausted.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task SaveCheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default);
 
-    /// <summary>The newest checkpoint; null when there is none.</summary>
-    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    /// <summary>Downloads the newest checkpoint.</summary>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The checkpoint, or null if there is none.</returns>
+    /// <exception cref="OrdoUnavailableException">No member completed the read before the timeout.</exception>
     Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default);
 }
 
-/// <summary>A message to be published.</summary>
-/// <param name="Data">At most 1 000 000 bytes. They are copied before the call returns.</param>
+/// <summary>A message to publish.</summary>
+/// <param name="Data">At most 1,000,000 bytes, which are copied before the call that publishes them returns.</param>
 /// <param name="ContentType">
-/// Such as <c>application/json</c>: at most 200 visible ASCII characters; empty when nobody need know.
+/// A type such as <c>application/json</c>, of at most 200 printable ASCII characters. It can be empty.
 /// </param>
 public readonly record struct NewMessage(ReadOnlyMemory<byte> Data, string ContentType = "");
 
 /// <summary>
-/// Where a reader goes on: <c>ReadAsync(42)</c> begins with offset 42 of whichever topic has the name.
+/// The position of a reader. A number converts to a cursor, so <c>ReadAsync(42)</c> starts at offset 42.
 /// </summary>
-/// <param name="Offset">The offset of the next message; 0 for the first one that is kept.</param>
+/// <param name="Offset">The offset of the next message, or 0 for the oldest retained message.</param>
 /// <param name="TopicId">
-/// The id of the topic it belongs to, so that one of the same name created anew is noticed; 0 for any.
+/// The ID of the topic, which detects that it was recreated, or 0 for any topic of this name.
 /// </param>
 public readonly record struct TopicCursor(long Offset, ulong TopicId = 0)
 {
-    /// <summary>An offset of whichever topic has the name.</summary>
+    /// <summary>Creates a cursor that is not bound to a topic ID.</summary>
+    /// <param name="offset">The offset of the next message.</param>
+    /// <returns>The cursor.</returns>
     public static implicit operator TopicCursor(long offset) => FromInt64(offset);
 
-    /// <summary>An offset of whichever topic has the name.</summary>
+    /// <summary>Creates a cursor that is not bound to a topic ID.</summary>
+    /// <param name="offset">The offset of the next message.</param>
+    /// <returns>The cursor.</returns>
     public static TopicCursor FromInt64(long offset) => new(offset);
 }
 
-/// <summary>One message of a topic.</summary>
-/// <param name="Offset">Its place in the topic's one order.</param>
-/// <param name="Data">What it says.</param>
-/// <param name="ContentType">Of which type it is; empty when nobody said.</param>
-/// <param name="Timestamp">For people: what the clock of the member showed that took it.</param>
-/// <param name="TopicId">The id of the topic.</param>
+/// <summary>A message that was read from a topic.</summary>
+/// <param name="Offset">The position of the message in its topic.</param>
+/// <param name="Data">The content.</param>
+/// <param name="ContentType">The type that the publisher specified. It can be empty.</param>
+/// <param name="Timestamp">
+/// The wall-clock time of the member that accepted the message. Do not use it for ordering.
+/// </param>
+/// <param name="TopicId">The ID of the topic.</param>
 public sealed record TopicMessage(
     long Offset,
     ReadOnlyMemory<byte> Data,
@@ -173,22 +260,22 @@ public sealed record TopicMessage(
     ulong TopicId
 )
 {
-    /// <summary>Whether replicas leave it out.</summary>
+    /// <summary>Gets whether replicas skip this message.</summary>
     public bool IsSkipped { get; init; }
 
-    /// <summary>Where to go on once it is done with.</summary>
+    /// <summary>Gets the cursor at which to resume after processing this message.</summary>
     public TopicCursor NextCursor => new(Offset + 1, TopicId);
 
-    /// <summary>Its data as a text in UTF-8.</summary>
+    /// <summary>Gets the content decoded as UTF-8.</summary>
     public string Text => System.Text.Encoding.UTF8.GetString(Data.Span);
 }
 
-/// <summary>What lets a topic's oldest messages go; null is no limit.</summary>
-/// <param name="MaxMessages">The most messages that are kept.</param>
-/// <param name="MaxBytes">The most bytes that they take; the newest message stays all the same.</param>
-/// <param name="MaxAge">How long one is kept, in the cluster's own time.</param>
+/// <summary>The limits beyond which the oldest messages of a topic are trimmed. Null means no limit.</summary>
+/// <param name="MaxMessages">The maximum number of messages.</param>
+/// <param name="MaxBytes">The maximum size of the messages in bytes. The newest message is always kept.</param>
+/// <param name="MaxAge">The maximum age of a message, in cluster time.</param>
 /// <param name="RequireCheckpoint">
-/// Whether none goes before a checkpoint covers it, also before there is one: what replicas need.
+/// Whether a message is trimmed only after a checkpoint covers it. Replicas need this.
 /// </param>
 public sealed record TopicRetention(
     long? MaxMessages = null,
@@ -197,17 +284,17 @@ public sealed record TopicRetention(
     bool RequireCheckpoint = false
 );
 
-/// <summary>A topic as it stood when it was read.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Id">New when a topic of the same name is created again.</param>
+/// <summary>A topic at the time it was read.</summary>
+/// <param name="Name">The name of the topic.</param>
+/// <param name="Id">The ID, which changes when the topic is recreated.</param>
 /// <param name="FirstOffset">
-/// The offset of the first message that is kept; one behind <paramref name="LastOffset"/> when there is none.
+/// The offset of the oldest retained message, or <paramref name="LastOffset"/> + 1 if there is none.
 /// </param>
-/// <param name="LastOffset">The offset given last; 0 when none was.</param>
-/// <param name="SizeInBytes">What it takes of the cluster's room for topics.</param>
-/// <param name="Retention">What lets its messages go.</param>
-/// <param name="CheckpointOffset">The offset of the newest checkpoint; 0 when there is none.</param>
-/// <param name="ConsumerOffsets">The offsets that readers with a name read next.</param>
+/// <param name="LastOffset">The offset of the last published message, or 0.</param>
+/// <param name="SizeInBytes">How much of the cluster's topic quota the topic uses.</param>
+/// <param name="Retention">When its messages are trimmed.</param>
+/// <param name="CheckpointOffset">The offset of the newest checkpoint, or 0.</param>
+/// <param name="ConsumerOffsets">The next offset of each consumer.</param>
 public sealed record TopicInfo(
     string Name,
     ulong Id,
@@ -217,14 +304,18 @@ public sealed record TopicInfo(
     TopicRetention Retention,
     long CheckpointOffset,
     IReadOnlyDictionary<string, long> ConsumerOffsets
-);
+)
+{
+    /// <summary>In the result of <see cref="ITopic.CreateAsync"/>: whether the topic existed before the call.</summary>
+    public bool AlreadyExisted { get; init; }
+}
 
-/// <summary>A state that stands for all messages up to an offset.</summary>
+/// <summary>A saved state that covers all messages up to an offset.</summary>
 /// <param name="Offset">The offset of the last message that the state covers.</param>
-/// <param name="State">What was saved.</param>
-/// <param name="TopicId">The id of the topic.</param>
+/// <param name="State">The serialized state.</param>
+/// <param name="TopicId">The ID of the topic.</param>
 public sealed record TopicCheckpoint(long Offset, ReadOnlyMemory<byte> State, ulong TopicId)
 {
-    /// <summary>Where to read on from this state.</summary>
+    /// <summary>Gets the cursor of the first message that the state does not cover.</summary>
     public TopicCursor NextCursor => new(Offset + 1, TopicId);
 }

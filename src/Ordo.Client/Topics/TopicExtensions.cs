@@ -41,18 +41,26 @@ public static class TopicExtensions
     /// <summary>How often the place of a reader is kept while messages come all the time.</summary>
     private static readonly TimeSpan CursorCommitInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Publishes one text (<c>text/plain</c>, UTF-8) and gives its offset.</summary>
-    /// <inheritdoc cref="ITopic.PublishAsync(ReadOnlyMemory{byte}, string, string?, CancellationToken)" path="/exception"/>
+    /// <summary>Publishes one text as a UTF-8 message of type <c>text/plain</c>.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="text">The text, of at most 1,000,000 bytes in UTF-8.</param>
+    /// <param name="idempotencyKey">A key that makes a retry from any process safe, or null.</param>
+    /// <param name="expectedOffset">The offset that the message must get, or null for any.</param>
+    /// <param name="cancellationToken">Ends the wait. The message may still be published.</param>
+    /// <returns>The offset of the message.</returns>
+    /// <inheritdoc cref="ITopic.PublishAsync(IReadOnlyList{NewMessage}, string?, long?, CancellationToken)" path="/exception"/>
     public static ValueTask<long> PublishAsync(
         this ITopic topic,
         string text,
         string? idempotencyKey = null,
+        long? expectedOffset = null,
         CancellationToken cancellationToken = default
     ) =>
         (topic ?? throw new ArgumentNullException(nameof(topic))).PublishAsync(
             Encoding.UTF8.GetBytes(text),
             "text/plain",
             idempotencyKey,
+            expectedOffset,
             cancellationToken
         );
 

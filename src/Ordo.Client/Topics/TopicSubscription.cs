@@ -1,4 +1,3 @@
-using System.Globalization;
 using Grpc.Core;
 using Ordo.Client.Connections;
 using Ordo.Client.Requests;
@@ -6,21 +5,18 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client;
 
-/// <summary>
-/// One reader's stream of messages: when it breaks, another one goes on at another member, behind the last message.
-/// </summary>
+/// <summary>One reader's stream of messages. If it breaks, a new stream continues after the last message.</summary>
 internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCursor from, bool waitForTopic)
     : IDisposable
 {
-    private const string OffsetOutOfRangeReasonCode = "offset-out-of-range";
-
     private TopicCursor _nextMessageCursor = from;
     private MemberConnection? _connection;
     private AsyncServerStreamingCall<MessageFrame>? _subscribeCall;
 
-    /// <summary>The next messages, as soon as there are some.</summary>
+    /// <summary>Waits for the next messages.</summary>
     public async Task<MessageFrame> ReadFrameAsync(CancellationToken cancellationToken)
     {
+        var retryCount = 0;
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -48,13 +44,11 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
             }
             catch (ObjectDisposedException)
             {
-                // Somebody else found the member broken, or the client is closed.
+                // Another call has closed the connection, or the client is closed.
             }
 
             Dispose();
-            await client
-                .UnaryInvoker.DelayBeforeRetryAsync(client.UnaryInvoker.DeadlineForNewCall, cancellationToken)
-                .ConfigureAwait(false);
+            await client.UnaryInvoker.DelayBeforeRetryAsync(retryCount++, cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -64,7 +58,9 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
         _subscribeCall = null;
     }
 
-    /// <summary>Opens a stream. No outage ends the reading, once it has begun.</summary>
+    /// <summary>
+    /// Opens a stream. A temporary outage returns false, because it must not end a read that has begun.
+    /// </summary>
     private async Task<bool> TryConnectAndSubscribeAsync(CancellationToken cancellationToken)
     {
         try
@@ -75,6 +71,11 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
         }
         catch (OrdoUnavailableException)
         {
+            if (client.ConnectionManager.PermanentError is not null)
+            {
+                throw;
+            }
+
             return false;
         }
 
@@ -100,16 +101,9 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
 
     private void ThrowIfFatalOrReportFailure(MemberCallException failure, Metadata trailers)
     {
-        if (failure.ReasonCode == OffsetOutOfRangeReasonCode)
+        if (failure.ReasonCode == ErrorTable.Get(OrdoErrorCode.OffsetOutOfRange).WireCode)
         {
-            var nextOffset = long.Parse(trailers.GetValue("ordo-next") ?? "0", CultureInfo.InvariantCulture);
-            var topicId = ulong.Parse(trailers.GetValue("ordo-topic") ?? "0", CultureInfo.InvariantCulture);
-            throw new OrdoOffsetOutOfRangeException(
-                long.Parse(trailers.GetValue("ordo-checkpoint") ?? "0", CultureInfo.InvariantCulture),
-                new TopicCursor(nextOffset, topicId),
-                failure.Message,
-                failure
-            );
+            throw ErrorTable.CreateException(OrdoErrorCode.OffsetOutOfRange, failure.Message, trailers);
         }
 
         if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)

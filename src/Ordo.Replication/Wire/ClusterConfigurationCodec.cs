@@ -7,9 +7,6 @@ namespace Ordo.Replication.Wire;
 public static class ClusterConfigurationCodec
 {
     private const int GuidBytes = 16;
-    private const byte NoConfigurationTag = 0; // What a roster begins with: there is none,
-    private const byte VotersOnlyFormatTag = 1; // or one of voters as the cluster was formed,
-    private const byte FullFormatTag = 2; // or one with everything that may be said of a seat, which programs of before the third feature level do not know.
 
     public static void WriteDirectoryIdentity(ByteWriter writer, DirectoryIdentity identity)
     {
@@ -34,32 +31,25 @@ public static class ClusterConfigurationCodec
         var member = new MemberId(reader.ReadByte());
         var directoryId = ReadGuid(ref reader);
         var hasStarted = reader.ReadBool();
-        var identity = new DirectoryIdentity(member, directoryId, Read(ref reader)) { HasEverStarted = hasStarted };
-        if (!reader.IsFullyConsumed) // Earlier versions end here.
+        var identity = new DirectoryIdentity(member, directoryId, Read(ref reader))
         {
-            identity = identity with { IsRolledBack = reader.ReadBool(), Incarnations = ReadIncarnations(ref reader) };
-        }
-
-        if (!reader.IsFullyConsumed)
-        {
-            identity = identity with
-            {
-                ClusterOrigin = ReadClusterOrigin(ref reader),
-                DiscoveredClusterId = ReadGuid(ref reader),
-            };
-        }
-
+            HasEverStarted = hasStarted,
+            IsRolledBack = reader.ReadBool(),
+            Incarnations = ReadIncarnations(ref reader),
+            ClusterOrigin = ReadClusterOrigin(ref reader),
+            DiscoveredClusterId = ReadGuid(ref reader),
+        };
         return reader.IsFullyConsumed ? identity : null;
     }
 
-    internal static void WriteClusterOrigin(ByteWriter writer, ClusterOrigin origin)
+    private static void WriteClusterOrigin(ByteWriter writer, ClusterOrigin origin)
     {
         writer.WriteVarInt64(origin.CreatedAtUnixMs);
         writer.WriteBool(origin.WasCreatedByBootstrap);
         WriteGuid(writer, origin.RestoredFromClusterId);
     }
 
-    internal static ClusterOrigin ReadClusterOrigin(ref ByteReader reader) =>
+    private static ClusterOrigin ReadClusterOrigin(ref ByteReader reader) =>
         new(reader.ReadVarInt64(), reader.ReadBool(), ReadGuid(ref reader));
 
     /// <summary>
@@ -92,21 +82,9 @@ public static class ClusterConfigurationCodec
         return incarnations;
     }
 
-    /// <summary>
-    /// A cluster of voters that never changed is written as it always was; any other begins with another first byte.
-    /// </summary>
     internal static void Write(ByteWriter writer, ClusterConfiguration? configuration)
     {
-        var isPlain =
-            configuration is not { RequiresPeerTls: true }
-            && (configuration?.Members ?? []).All(entry =>
-                entry == new MemberEntry(entry.Id.WithoutGeneration, entry.DirectoryId)
-            );
-        writer.WriteByte(
-            configuration is null ? NoConfigurationTag
-            : isPlain && configuration.Version == 0 ? VotersOnlyFormatTag
-            : FullFormatTag
-        );
+        writer.WriteBool(configuration is not null);
         if (configuration is null)
         {
             return;
@@ -117,35 +95,24 @@ public static class ClusterConfigurationCodec
         foreach (var entry in configuration.Members)
         {
             writer.WriteByte((byte)entry.Id.Value);
+            writer.WriteVarUInt64((ulong)entry.Id.Generation);
             WriteGuid(writer, entry.DirectoryId);
-            if (!isPlain || configuration.Version > 0)
-            {
-                writer.WriteVarUInt64((ulong)entry.Id.Generation);
-                writer.WriteBool(entry.IsVoter);
-                writer.WriteBool(entry.ShouldBeVoter);
-                writer.WriteString(entry.PeerAddress);
-                writer.WriteString(entry.ApiAddress);
-            }
+            writer.WriteBool(entry.IsVoter);
+            writer.WriteBool(entry.ShouldBeVoter);
+            writer.WriteString(entry.PeerAddress);
+            writer.WriteString(entry.ApiAddress);
         }
 
-        if (!isPlain || configuration.Version > 0)
-        {
-            writer.WriteVarInt64(configuration.Version);
-            writer.WriteBool(configuration.RequiresPeerTls);
-        }
+        writer.WriteVarInt64(configuration.Version);
+        writer.WriteBool(configuration.RequiresPeerTls);
+        writer.WriteString(configuration.LogBackendName);
     }
 
     internal static ClusterConfiguration? Read(ref ByteReader reader)
     {
-        var format = reader.ReadByte();
-        if (format == NoConfigurationTag)
+        if (!reader.ReadBool())
         {
             return null;
-        }
-
-        if (format > FullFormatTag)
-        {
-            reader.MarkFailed();
         }
 
         var clusterId = ReadGuid(ref reader);
@@ -153,29 +120,28 @@ public static class ClusterConfigurationCodec
         var members = new List<MemberEntry>(count);
         for (var i = 0; i < count && !reader.HasFailed; i++)
         {
-            var (number, directoryId) = (reader.ReadByte(), ReadGuid(ref reader));
+            var id = new MemberId(reader.ReadByte(), reader.ReadBoundedVarInt32(IncarnationRecord.MaxGeneration));
             members.Add(
-                format == VotersOnlyFormatTag
-                    ? new MemberEntry(new MemberId(number), directoryId)
-                    : new MemberEntry(
-                        new MemberId(number, reader.ReadBoundedVarInt32(IncarnationRecord.MaxGeneration)),
-                        directoryId,
-                        reader.ReadBool(),
-                        reader.ReadBool(),
-                        reader.ReadString(),
-                        reader.ReadString()
-                    )
+                new MemberEntry(
+                    id,
+                    ReadGuid(ref reader),
+                    reader.ReadBool(),
+                    reader.ReadBool(),
+                    reader.ReadString(),
+                    reader.ReadString()
+                )
             );
         }
 
-        return format == VotersOnlyFormatTag
-            ? new ClusterConfiguration(clusterId, members)
-            : new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool());
+        return new ClusterConfiguration(clusterId, members, reader.ReadVarInt64(), reader.ReadBool())
+        {
+            LogBackendName = reader.ReadString(),
+        };
     }
 
-    internal static void WriteGuid(ByteWriter writer, Guid value) =>
+    private static void WriteGuid(ByteWriter writer, Guid value) =>
         value.TryWriteBytes(writer.AppendSpan(GuidBytes), bigEndian: true, out _);
 
-    internal static Guid ReadGuid(ref ByteReader reader) =>
+    private static Guid ReadGuid(ref ByteReader reader) =>
         reader.ReadBytes(GuidBytes) is { Length: GuidBytes } bytes ? new Guid(bytes, bigEndian: true) : Guid.Empty;
 }

@@ -1,13 +1,14 @@
 using Ordo.Primitives;
 using Ordo.Raft;
-using Ordo.StateMachine;
+using Ordo.Replication.Wire.Protobuf;
 
 namespace Ordo.Replication.Wire;
 
-/// <summary>
-/// Peer messages ↔ bytes: one byte for the kind, then the fields in their order (docs/FORMATS.md, "Peer wire").
-/// </summary>
-/// <remarks>Reading never throws on bad bytes; commands in a message read are slices of the frame.</remarks>
+/// <summary>Encodes peer messages as one byte for the kind, followed by the fields. See docs/FORMATS.md.</summary>
+/// <remarks>
+/// Raft messages and forwarded commands have a hand-written encoding, so that the commands in them are slices of the
+/// frame and are not copied. The other messages are protobuf. Reading never throws on invalid bytes.
+/// </remarks>
 public static class PeerMessageCodec
 {
     /// <summary>What fits into a frame at its smallest.</summary>
@@ -48,21 +49,11 @@ public static class PeerMessageCodec
                 break;
             case ForwardRejected m:
                 writer.WriteByte((byte)MessageKind.ForwardRejected);
-                writer.WriteVarUInt64(m.Incarnation);
-                writer.WriteVarUInt64(m.ExpectedCommandNumber);
-                writer.WriteBool(m.HasMissingCommands);
-                writer.WriteString(m.Reason ?? "");
+                ProtobufMapper.Write(writer, ProtobufMapper.ToMessage(m));
                 break;
             case MemberStatus m:
                 writer.WriteByte((byte)MessageKind.MemberStatus);
-                writer.WriteByte((byte)m.Role);
-                writer.WriteVarInt64(m.AppliedIndex.Value);
-                writer.WriteVarInt64(m.ClusterTimeReport.ClusterTimeMs);
-                writer.WriteBool(m.ClusterTimeReport.IsConfirmedByLeader);
-                m.LastFlushedRecord.Write(writer);
-                writer.WriteUInt64(m.StateHash.ContentHash);
-                writer.WriteUInt64(m.StateHash.ResultChainHash);
-                m.QuotaCapacity.WriteFields(writer);
+                ProtobufMapper.Write(writer, ProtobufMapper.ToMessage(m));
                 break;
             default:
                 throw CreateUnsupportedMessageException(message);
@@ -76,37 +67,20 @@ public static class PeerMessageCodec
     {
         var reader = new ByteReader(payload.Span);
         var kind = (MessageKind)reader.ReadByte();
-        PeerMessage? message = kind switch
+        switch (kind)
         {
-            MessageKind.ForwardedCommands => ReadForwardedCommands(ref reader, payload),
-            MessageKind.ForwardRejected => new ForwardRejected(
-                reader.ReadVarUInt64(),
-                reader.ReadVarUInt64(),
-                reader.ReadBool(),
-                reader.ReadString() is { Length: > 0 } reason ? reason : null
-            ),
-            MessageKind.MemberStatus => new MemberStatus(
-                ReadRole(ref reader),
-                ReadLogIndex(ref reader),
-                new ClusterTimeReport(reader.ReadVarInt64(), reader.ReadBool()),
-                IncarnationRecord.Read(ref reader),
-                new StateHash(reader.ReadUInt64(), reader.ReadUInt64()),
-                Quotas.Read(ref reader)
-            ),
-            _ => ReadRaftMessage(kind, ref reader, payload),
-        };
-        return reader.IsFullyConsumed ? message : null;
-    }
-
-    private static ConsensusRole ReadRole(ref ByteReader reader)
-    {
-        var role = (ConsensusRole)reader.ReadByte();
-        if (role > ConsensusRole.Leader)
-        {
-            reader.MarkFailed();
+            case MessageKind.MemberStatus:
+                return ProtobufMapper.ToStatus(ProtobufMapper.TryParse(StatusMessage.Parser, payload.Span[1..]));
+            case MessageKind.ForwardRejected:
+                var rejection = ProtobufMapper.TryParse(ForwardRejectedMessage.Parser, payload.Span[1..]);
+                return ProtobufMapper.ToForwardRejected(rejection);
+            default:
+                var message =
+                    kind == MessageKind.ForwardedCommands
+                        ? ReadForwardedCommands(ref reader, payload)
+                        : ReadRaftMessage(kind, ref reader, payload);
+                return reader.IsFullyConsumed ? message : null;
         }
-
-        return role;
     }
 
     private static void WriteRaftMessage(ByteWriter writer, RaftMessage message)

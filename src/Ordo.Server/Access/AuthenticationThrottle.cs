@@ -1,7 +1,7 @@
 using System.Net;
 using System.Threading.RateLimiting;
-using Microsoft.AspNetCore.Http;
-using Ordo.Server.Http;
+using Ordo.Client;
+using Ordo.Server.Operations;
 
 namespace Ordo.Server.Access;
 
@@ -26,10 +26,9 @@ internal sealed class AuthenticationThrottle : IDisposable
             })
     );
 
-    public static HttpProblem TooManyFailuresProblem { get; } =
+    public static OperationError TooManyFailuresError { get; } =
         new(
-            StatusCodes.Status429TooManyRequests,
-            "too-many-failures",
+            OrdoErrorCode.TooManyAuthenticationFailures,
             "Authentication failed, and has failed too often from this address. Send a valid token or certificate."
         );
 

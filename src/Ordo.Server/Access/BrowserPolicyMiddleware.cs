@@ -1,7 +1,9 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Ordo.Client;
 using Ordo.Server.Http;
+using Ordo.Server.Operations;
 using Ordo.Server.Options;
 using Ordo.Server.WebConsole;
 using Ordo.Shared;
@@ -19,8 +21,8 @@ internal static class BrowserPolicyMiddleware
         var policy = new BrowserPolicy(
             GetAllowedHosts(options),
             BrowserPolicy.SplitListSetting(options.AllowedOrigins),
-            $"the setting {SettingDefinitions.AllowedHosts.Key}",
-            $"the setting {SettingDefinitions.AllowedOrigins.Key}"
+            $"the setting {SettingKeys.AllowedHosts}",
+            $"the setting {SettingKeys.AllowedOrigins}"
         );
         app.Use(next =>
             context =>
@@ -30,9 +32,8 @@ internal static class BrowserPolicyMiddleware
                     return next(context);
                 }
 
-                new HttpProblem(StatusCodes.Status403Forbidden, rejection.Code, rejection.Message).Write(
-                    context.Response
-                );
+                var code = ErrorTable.TryParse(rejection.Code, out var known) ? known : OrdoErrorCode.Forbidden;
+                context.Response.WriteProblem(new OperationError(code, rejection.Message));
                 return Task.CompletedTask;
             }
         );
@@ -56,7 +57,7 @@ internal static class BrowserPolicyMiddleware
 
     /// <summary>Reading a topic as a consumer is the only GET request with a side effect.</summary>
     private static bool ChangesConsumerOffset(HttpRequest request) =>
-        request.Query.ContainsKey(MessageQuery.ConsumerQueryParameterName);
+        request.Query.ContainsKey(MessageEndpoints.ConsumerParameter);
 
     /// <summary>With TLS, DNS rebinding fails because the browser checks the name against the certificate.</summary>
     private static IEnumerable<string> GetAllowedHosts(OrdoMemberOptions options)

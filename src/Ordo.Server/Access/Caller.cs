@@ -1,9 +1,8 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
-using Ordo.Server.Http;
-using Ordo.Server.Runtime;
+using Ordo.Client;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
@@ -12,91 +11,139 @@ namespace Ordo.Server.Access;
 /// <remarks>
 /// Every check uses the users that the member has applied at that moment, so a revocation also affects requests that
 /// are in progress. Those users can be outdated. Commands therefore carry a <see cref="Principal"/>, which is
-/// authorized when they are applied. Other operations use <see cref="ReadStateAndAuthorizeAsync"/> or <see cref="CatchUpAndCheckPermissionAsync"/>.
+/// authorized when they are applied. Other operations use <see cref="OperationCall.ReadAsync"/> or
+/// <see cref="CatchUpAndCheckPermissionAsync"/>.
 /// </remarks>
 internal sealed class Caller
 {
-    private const string BearerScheme = "Bearer ";
     private const string CommonNameOid = "2.5.4.3"; // RFC 4519, section 2.3.
 
-    private readonly AuthenticationMiddleware _authenticationMiddleware;
+    /// <summary>Null only for <see cref="System"/>.</summary>
+    private readonly Authenticator? _authenticator;
     private readonly byte[]? _tokenDigest;
     private readonly X509Certificate2? _clientCertificate;
+    private readonly IPAddress? _address;
     private IReadOnlyList<AccessUser> _userListOfLastLookup = [];
     private AccessUser? _cachedUser;
 
-    public Caller(AuthenticationMiddleware authentication, HttpContext context)
+    /// <summary>
+    /// Whether the request has already waited for the users as a local read, or as any other request.
+    /// </summary>
+    private bool _hasWaitedForLocalUsers;
+    private bool _hasWaitedForCurrentUsers;
+
+    /// <param name="tokenDigest">The result of <see cref="Authenticator.HashToken"/>, or null without a token.</param>
+    /// <param name="certificate">A client certificate that TLS has verified, or null.</param>
+    /// <param name="address">The address against which failed authentications are counted.</param>
+    public Caller(Authenticator authenticator, byte[]? tokenDigest, X509Certificate2? certificate, IPAddress? address)
     {
-        _authenticationMiddleware = authentication;
-        _clientCertificate = context.Connection.ClientCertificate;
-        var authorization = context.Request.Headers.Authorization.ToString();
-        if (authorization.StartsWith(BearerScheme, StringComparison.OrdinalIgnoreCase))
-        {
-            _tokenDigest = AuthenticationMiddleware.HashToken(authorization[BearerScheme.Length..].Trim());
-        }
+        _authenticator = authenticator;
+        _tokenDigest = tokenDigest;
+        _clientCertificate = certificate;
+        _address = address;
     }
 
-    public static HttpProblem UnauthenticatedProblem { get; } =
+    private Caller() { }
+
+    /// <summary>The application that embeds the member. It has every permission.</summary>
+    public static Caller System { get; } = new();
+
+    public static OperationError UnauthenticatedError { get; } =
         new(
-            StatusCodes.Status401Unauthorized,
-            "unauthenticated",
+            OrdoErrorCode.Unauthenticated,
             "Authentication required. Send a valid bearer token or client certificate. For the CLI, set ORDO_TOKEN."
         );
 
-    public bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
-
     /// <summary>The user that the credentials identify now, or null.</summary>
-    public AccessUser? User => FindUser(_authenticationMiddleware.Users);
+    public AccessUser? User => _authenticator is null ? null : FindUser(_authenticator.Users);
 
     /// <summary>The principal for the commands of this client.</summary>
     public Principal Principal =>
         User switch
         {
-            null => Principal.Anonymous,
+            null => _authenticator is null ? Principal.System : Principal.Anonymous,
             var user => _tokenDigest is null ? user.CertificatePrincipal : user.TokenPrincipal,
         };
 
-    public static Caller FromHttpContext(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
+    /// <summary>
+    /// Whether a local read may use stale state. In a cluster with users it may not, because a stale member cannot know
+    /// whether the client has been revoked.
+    /// </summary>
+    public bool MayReadStaleState => _authenticator is null || _authenticator.Users.Count == 0;
+
+    private bool HasCredentials => _tokenDigest is not null || _clientCertificate is not null;
 
     /// <summary>Returns the error for a missing permission on a name. An empty name stands for all names.</summary>
-    public static HttpProblem CreateForbiddenProblem(string subject, Permission permission, string name)
+    public static OperationError CreateForbiddenError(string subject, Permission permission, string name)
     {
         var permissionName = permission.ToString().ToLowerInvariant();
         var target = name.Length == 0 ? "all names" : $"'{name}'";
-        return new HttpProblem(
-            StatusCodes.Status403Forbidden,
-            "forbidden",
+        return new OperationError(
+            OrdoErrorCode.Forbidden,
             $"{subject} lacks the '{permissionName}' permission on {target}. An admin can run "
                 + "'ordo access grant NAME --keep-token' with all permissions that the user should have."
         );
     }
 
     /// <summary>
+    /// The first check of a request. It waits until the member knows its users, throttles repeated authentication
+    /// failures, and checks the permission. Calling it again for the same request does not repeat the wait.
+    /// </summary>
+    /// <param name="isLocalRead">Whether the request reads only this member's own view, which needs no quorum.</param>
+    /// <returns>Null if the request may proceed.</returns>
+    public async ValueTask<OperationError?> AdmitAsync(Permission permission, string name, bool isLocalRead)
+    {
+        if (_authenticator is null)
+        {
+            return null;
+        }
+
+        if (!(isLocalRead ? _hasWaitedForLocalUsers : _hasWaitedForCurrentUsers))
+        {
+            if (await _authenticator.WaitUntilUsersAreKnownAsync(isLocalRead) is { } unavailable)
+            {
+                return unavailable;
+            }
+
+            _hasWaitedForLocalUsers = true;
+            _hasWaitedForCurrentUsers |= !isLocalRead;
+        }
+
+        var hasFailed = HasCredentials && _authenticator.Users.Count > 0 && User is null;
+        if (hasFailed && !_authenticator.TryCountFailure(_address))
+        {
+            await Task.Delay(AuthenticationThrottle.ThrottleDelay);
+            return User is null ? AuthenticationThrottle.TooManyFailuresError : CheckPermission(permission, name);
+        }
+
+        return await CheckPermissionCatchingUpIfDeniedAsync(permission, name);
+    }
+
+    /// <summary>
     /// Checks a permission against the users that this member has applied. Returns null if it is met.
     /// </summary>
-    public HttpProblem? CheckPermission(Permission permission, string name)
+    public OperationError? CheckPermission(Permission permission, string name)
     {
-        var users = _authenticationMiddleware.Users;
-        if (users.Count == 0)
+        if (_authenticator?.Users is not { Count: > 0 } users)
         {
             return null;
         }
 
         if (FindUser(users) is not { } user)
         {
-            return CreateUnauthenticatedProblem(users);
+            return CreateUnauthenticatedError(users);
         }
 
         return user.HasPermission(permission, name)
             ? null
-            : CreateForbiddenProblem($"The user '{user.Name}'", permission, name);
+            : CreateForbiddenError($"The user '{user.Name}'", permission, name);
     }
 
     /// <summary>
-    /// Works like <see cref="CheckPermission"/>, but lets this member catch up before it denies the permission, because the
-    /// permission may have been granted through another member a moment ago.
+    /// Works like <see cref="CheckPermission"/>, but lets this member catch up before a denial, because the permission
+    /// may have been granted through another member a moment ago.
     /// </summary>
-    public async ValueTask<HttpProblem?> CheckPermissionCatchingUpIfDeniedAsync(Permission permission, string name)
+    public async ValueTask<OperationError?> CheckPermissionCatchingUpIfDeniedAsync(Permission permission, string name)
     {
         var denial = CheckPermission(permission, name);
         if (denial is null || !HasCredentials)
@@ -104,41 +151,18 @@ internal sealed class Caller
             return denial;
         }
 
-        await _authenticationMiddleware.WaitForReadBarrierAsync(
-            _authenticationMiddleware.MemberHost.ElectionTimeoutMax
-        );
+        await _authenticator!.TryCatchUpAsync();
         return CheckPermission(permission, name);
     }
 
     /// <summary>Checks a permission against the current users, which a quorum confirms first.</summary>
     /// <returns>Null if the permission is met.</returns>
-    public async Task<HttpProblem?> CatchUpAndCheckPermissionAsync(
+    public async Task<OperationError?> CatchUpAndCheckPermissionAsync(
         Permission permission,
         string name,
-        TimeSpan deadline
-    ) => await _authenticationMiddleware.WaitForReadBarrierAsync(deadline) ?? CheckPermission(permission, name);
-
-    /// <summary>Reads the state, and then checks the permission against users that are at least as new.</summary>
-    /// <param name="local">
-    /// Whether the client accepts stale data. A cluster with users ignores this, because a stale member cannot know
-    /// whether the client has been revoked.
-    /// </param>
-    /// <returns>The outcome of the read, or a denial and no value.</returns>
-    public async Task<(ReadOutcome<T> Outcome, HttpProblem? Denial)> ReadStateAndAuthorizeAsync<T>(
-        Permission permission,
-        string name,
-        Func<OrdoState, T> read,
-        bool local,
-        TimeSpan deadline
-    )
-    {
-        var outcome = await _authenticationMiddleware.MemberHost.ReadAsync(
-            read,
-            local && _authenticationMiddleware.Users.Count == 0,
-            deadline
-        );
-        return CheckPermission(permission, name) is { } denial ? (default, denial) : (outcome, null);
-    }
+        TimeSpan timeout
+    ) =>
+        _authenticator is null ? null : await _authenticator.CatchUpAsync(timeout) ?? CheckPermission(permission, name);
 
     private AccessUser? FindUser(IReadOnlyList<AccessUser> users)
     {
@@ -153,24 +177,24 @@ internal sealed class Caller
         return _cachedUser;
     }
 
-    private HttpProblem CreateUnauthenticatedProblem(IReadOnlyList<AccessUser> users)
+    private OperationError CreateUnauthenticatedError(IReadOnlyList<AccessUser> users)
     {
         if (_tokenDigest is not null)
         {
-            return UnauthenticatedProblem with
+            return UnauthenticatedError with
             {
-                Detail = "The token is not valid. It may have been revoked or replaced. Ask an admin for a new one.",
+                Message = "The token is not valid. It may have been revoked or replaced. Ask an admin for a new one.",
             };
         }
 
         if (FindUserByCommonName(users) is not { } user)
         {
-            return UnauthenticatedProblem;
+            return UnauthenticatedError;
         }
 
-        return UnauthenticatedProblem with
+        return UnauthenticatedError with
         {
-            Detail =
+            Message =
                 $"The certificate is not accepted, because it was already valid when '{user.Name}' was revoked at "
                 + $"{UnixTime.ToIsoString(user.CertificatesValidAfterMs)}. Issue a certificate whose validity begins later.",
         };

@@ -39,7 +39,7 @@ internal static partial class StartupSecurity
         if (isBootstrapping && !options.AllowsInsecureBootstrap && options.SettingNamePrefixInMessages == "--") // A program asks for a new cluster each time, and is warned only.
         {
             throw new ServerStartException(
-                $"{warning} Set {SettingDefinitions.TlsCertificateFile.Key}, {SettingDefinitions.TlsKeyFile.Key}, {SettingDefinitions.TlsCaFile.Key} and {SettingDefinitions.FirstAdminToken.Key} for a new cluster (docs/SECURITY.md), or start it with --insecure."
+                $"{warning} Set {SettingKeys.TlsCertificate}, {SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken} for a new cluster (docs/SECURITY.md), or start it with --insecure."
             );
         }
 
@@ -51,7 +51,7 @@ internal static partial class StartupSecurity
     /// </summary>
     public static async Task ProposeFirstAdminAsync(MemberHost host, string token)
     {
-        var admin = AuthenticationMiddleware.CreateFirstAdmin(token);
+        var admin = Authenticator.CreateFirstAdmin(token);
         var command = new SetAccessCommand(admin.Name, admin.TokenHash, admin.Rules, OnlyIfNoUsers: true);
         await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask);
         while (

@@ -1,10 +1,10 @@
 using System.Diagnostics.Metrics;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Ordo.Server.Access;
 using Ordo.Server.Http;
-using Ordo.StateMachine;
 
 namespace Ordo.Server.WebConsole;
 
@@ -75,7 +75,7 @@ internal sealed class MetricsHistory : IDisposable
 
     /// <summary>The page reads it, and nobody else: it may change with the page.</summary>
     public void MapEndpoint(IEndpointRouteBuilder routes) =>
-        routes.MapGet("/status.json", WriteHistoryResponseAsync).RequirePermission(Permission.None);
+        routes.MapGet("/status.json", WriteHistoryResponseAsync).RequireAnyUser();
 
     public void Dispose()
     {
@@ -132,33 +132,32 @@ internal sealed class MetricsHistory : IDisposable
             samples = [.. _samples];
         }
 
-        JsonResponse.Write(context.Response, writer =>
-        {
-            writer.WriteNumber("intervalMs", SampleInterval.TotalMilliseconds);
-            WriteSeries("ids", sample => sample.IdsPerSecond);
-            WriteSeries("messages", sample => sample.MessagesPerSecond);
-            WriteSeries("p50Ms", sample => sample.P50Ms);
-            WriteSeries("p99Ms", sample => sample.P99Ms);
-            WriteSeries("leader", sample => sample.LeaderId);
-
-            void WriteSeries(string name, Func<MetricsSample, double?> value)
-            {
-                writer.WriteStartArray(name);
-                foreach (var sample in samples)
-                {
-                    if (value(sample) is { } number)
-                    {
-                        writer.WriteNumberValue(Math.Round(number, 2));
-                    }
-                    else
-                    {
-                        writer.WriteNullValue();
-                    }
-                }
-
-                writer.WriteEndArray();
-            }
-        });
+        var history = new MetricsHistoryResponse(
+            SampleInterval.TotalMilliseconds,
+            GetSeries(sample => sample.IdsPerSecond),
+            GetSeries(sample => sample.MessagesPerSecond),
+            GetSeries(sample => sample.P50Ms),
+            GetSeries(sample => sample.P99Ms),
+            GetSeries(sample => sample.LeaderId)
+        );
+        context.Response.WriteJson(history, MetricsHistoryJsonContext.Default.MetricsHistoryResponse);
         return Task.CompletedTask;
+
+        IEnumerable<double?> GetSeries(Func<MetricsSample, double?> getValue) =>
+            samples.Select(sample => getValue(sample) is { } value ? Math.Round(value, 2) : (double?)null);
     }
 }
+
+/// <summary>The series that the charts show, oldest sample first.</summary>
+internal sealed record MetricsHistoryResponse(
+    double IntervalMs,
+    IEnumerable<double?> Ids,
+    IEnumerable<double?> Messages,
+    IEnumerable<double?> P50Ms,
+    IEnumerable<double?> P99Ms,
+    IEnumerable<double?> Leader
+);
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(MetricsHistoryResponse))]
+internal sealed partial class MetricsHistoryJsonContext : JsonSerializerContext;

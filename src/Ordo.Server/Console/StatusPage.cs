@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Server.Access;
 
 namespace Ordo.Server.WebConsole;
 
@@ -34,7 +33,7 @@ internal static class StatusPage
         var asset = new Lazy<StaticAsset>(() => LoadAsset(file));
         routes
             .MapGet(path, context => SendAssetAsync(context, asset.Value, contentType))
-            .AllowUnauthenticated()
+            .AllowAnonymous()
             .WithMetadata(new StaticAssetEndpointMarker());
     }
 

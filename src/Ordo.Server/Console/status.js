@@ -41,10 +41,13 @@ const renderCluster = cluster => {
   byId('members').replaceChildren(...cluster.members.map(member => createMemberRow(member, maxApplied)));
   const reachable = cluster.members.filter(member => member.role !== 'unreachable').length;
   const state = byId('state');
-  state.textContent = cluster.leader === null
-    ? `No leader · ${reachable} of ${cluster.members.length} members heard of lately`
-    : `Member ${cluster.leader} leads in term ${cluster.term} · ${reachable} of ${cluster.members.length} members heard of lately`;
-  state.classList.toggle('error', cluster.leader === null || reachable < cluster.members.length);
+  const { backend } = cluster;
+  const isExternal = backend.endpoints.length > 0;
+  const summary = isExternal ? `The log is in ${backend.name}, which is ${backend.healthy ? 'healthy' : 'unhealthy'}`
+    : cluster.leader === null ? 'No leader'
+    : `Member ${cluster.leader} leads in term ${cluster.term}`;
+  state.textContent = `${summary} · ${reachable} of ${cluster.members.length} members heard of lately`;
+  state.classList.toggle('error', !backend.healthy || reachable < cluster.members.length);
 };
 
 const renderSequences = ({ sequences }) => {

@@ -1,12 +1,12 @@
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Ordo.Client;
 using Ordo.Primitives;
 using Ordo.Replication;
 using Ordo.Server.Access;
 using Ordo.Server.Options;
 using Ordo.Server.Runtime;
-using Ordo.StateMachine;
 
 namespace Ordo.Server.Embedded;
 
@@ -20,55 +20,34 @@ internal sealed partial class EmbeddedMember(
     IHostApplicationLifetime lifetime,
     MemberHostOpener openHost,
     ILoggerFactory loggerFactory
-) : IHostedLifecycleService, IInProcessMember, IAsyncDisposable, IDisposable
+) : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
-    private static readonly Failure NotStartedFailure = new(
-        FailureKind.Unavailable,
-        "The member in this process is not started. Start the host first."
-    );
-
     private readonly ILogger<EmbeddedMember> _log = loggerFactory.CreateLogger<EmbeddedMember>();
+    private OrdoMemberOptions? _options;
+    private volatile OrdoClient? _client;
     private MemberWebHost? _webHost;
     private volatile MemberHost? _memberHost;
     private Task _stopOnFailureTask = Task.CompletedTask;
 
-    public int Id { get; private set; }
-
-    public bool CanRetryCalls => !HasStopped;
-
-    public bool HasStopped => _memberHost is { StopReasonTask.IsCompleted: true };
+    public int Id => Options.MemberId;
 
     public MemberHost? MemberHost => _memberHost;
 
-    public TimeSpan CallTimeout { get; private set; } = new OrdoMemberOptions().Timeout;
+    public InProcessTransport Transport { get; } = new();
 
-    public Task<CommandOutcome> SubmitAsync(Command command, TimeSpan deadline) =>
-        _memberHost?.SubmitAsync(Principal.System, command, session: null, deadline)
-        ?? Task.FromResult(new CommandOutcome(default, NotStartedFailure));
+    /// <summary>Loaded on first use, because the client needs the timeout and can precede the start.</summary>
+    private OrdoMemberOptions Options => LazyInitializer.EnsureInitialized(ref _options, LoadOptions);
 
-    public Task<ReadOutcome<T>> ReadAsync<T>(Func<OrdoState, T> read, bool local, TimeSpan timeout) =>
-        _memberHost?.ReadAsync(read, local, timeout) ?? Task.FromResult(new ReadOutcome<T>(default, NotStartedFailure));
-
-    public Task<ReadOutcome<T>> WaitForValueAsync<T>(
-        string name,
-        Func<OrdoState, T?> read,
-        bool local,
-        TimeSpan timeout,
-        CancellationToken cancellationToken
-    )
-        where T : class =>
-        _memberHost?.WaitForValueAsync(name, read, local, timeout, cancellationToken)
-        ?? Task.FromResult(new ReadOutcome<T>(default, NotStartedFailure));
-
-    public async Task<ClusterStatus?> GetClusterStatusAsync() =>
-        _memberHost is { } host ? await host.GetClusterStatusAsync() : null;
+    /// <summary>Creates the application's client. The member closes the client's sessions before it stops.</summary>
+    public OrdoClient CreateClient() =>
+        _client = new OrdoClient(InProcessTransport.CreateClientSettings(Options.Timeout), Transport);
 
     /// <summary>
     /// Opens the directory and the ports that are asked for, and waits until the member takes requests.
     /// </summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
-        var options = LoadOptions();
+        var options = Options;
         var opensPorts = options.SelfMemberEntry is not { ApiPort: 0, PeerPort: 0 };
         var address = opensPorts ? KestrelSetup.ResolveListenAddress(options) : null;
         options.Certificate = ReloadingCertificateProvider.Load(options.TlsFiles, loggerFactory);
@@ -100,6 +79,7 @@ internal sealed partial class EmbeddedMember(
             throw new MemberStoppedException(await host.StopReasonTask ?? host.GetNotRunningReason());
         }
 
+        Transport.Attach(host, options.Timeout);
         LogStarted(options.MemberId, options.DataDirectory);
         _stopOnFailureTask = StopApplicationOnFailureAsync(host);
     }
@@ -114,6 +94,15 @@ internal sealed partial class EmbeddedMember(
 
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
+        // The client opens no new session from here on. Without this cleanup, each restart would leave its sessions in
+        // the cluster for a day.
+        Transport.BeginShutdown("The member in this process is stopping or has stopped.");
+        if (_client is { } client)
+        {
+            await client.CloseSessionsAsync();
+        }
+
+        Transport.EndStreams();
         _webHost?.EndStreamingCalls();
         if (_memberHost is { } host)
         {
@@ -151,15 +140,15 @@ internal sealed partial class EmbeddedMember(
             setup.Apply(options);
         }
 
-        var validatedOptions = EmbeddedOptionsLoader.ValidateAndApplyDefaults(options, environment.ContentRootPath);
-        (Id, CallTimeout) = (validatedOptions.MemberId, options.Timeout);
-        return validatedOptions;
+        return EmbeddedOptionsLoader.ValidateAndApplyDefaults(options, environment.ContentRootPath);
     }
 
     private async Task StopApplicationOnFailureAsync(MemberHost host)
     {
         if (await host.StopReasonTask is { } reason)
         {
+            Transport.BeginShutdown($"The member in this process has failed: {reason}");
+            Transport.EndStreams();
             LogMemberFailed(Id, LineSanitizer.Sanitize(reason));
             Environment.ExitCode = 1; // Whoever watches the process learns that this was no stop that somebody asked for.
             lifetime.StopApplication();

@@ -4,141 +4,60 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Embedded;
 
-/// <summary>
-/// Reads the section <c>Ordo</c>, and checks the options that the program made of it, by the rules of <c>ordo.json</c>.
-/// </summary>
+/// <summary>Loads the options of an embedded member from the <c>Ordo</c> section of an application.</summary>
 internal static class EmbeddedOptionsLoader
 {
-    /// <summary>Beside the data of <c>ordo up</c>, which names the directories of members the same.</summary>
-    private const string DefaultDataRoot = "ordo-data";
+    private const string KeyPrefix = $"{OrdoMemberOptions.SectionName}:";
 
-    private const string LoopbackAddress = "127.0.0.1";
+    private static readonly SettingErrorFormatter Errors = new(KeyPrefix);
 
-    /// <summary>What the section may hold besides, because the client library reads it, too.</summary>
-    private static readonly HashSet<string> ClientLibrarySettingKeys = new(
+    /// <summary>The keys of the client library, which reads the same section.</summary>
+    private static readonly HashSet<string> ClientKeys = new(
         typeof(OrdoClientOptions).GetProperties().Select(property => property.Name),
         StringComparer.OrdinalIgnoreCase
     );
 
+    /// <summary>Binds the section. The application can change the result before it is validated.</summary>
+    /// <exception cref="ConfigurationException">A key is unknown, or a value is not allowed.</exception>
     public static OrdoMemberOptions Read(IConfiguration section)
     {
-        // Some sources give a parent of keys an empty value of its own.
-        var keys = section
+        // Some configuration providers give a parent key an empty value of its own, so only leaves are checked.
+        var leafKeys = section
             .AsEnumerable(makePathsRelative: true)
-            .Where(pair => pair.Value is not null)
-            .Select(pair => pair.Key)
-            .Where(key => !IsClientSettingKey(key.Split(':')) && !section.GetSection(key).GetChildren().Any());
-        if (
-            keys.FirstOrDefault(key => !SettingDefinitions.IsKnownKey(key, SettingDefinitions.ForEmbeddedMember)) is
-            { } unknown
-        )
-        {
-            throw SettingDefinitions.CreateUnknownKeyError(
-                unknown,
-                section[unknown],
-                SettingDefinitions.ForEmbeddedMember,
-                CreateSettingError
-            );
-        }
-
-        var memberSections = section.GetSection(ClusterFile.MembersSettingKey).GetChildren().ToList();
-        var members =
-            memberSections.Count == 0
-                ? []
-                : ClusterFile
-                    .From(
-                        [.. memberSections.Select(member => ToUnparsedMember(member, memberSections.Count > 1))],
-                        embedded: true,
-                        CreateSettingError
-                    )
-                    .Members;
-        var options = new OrdoMemberOptions { Members = [.. members] };
-        SettingDefinitions.BindToOptions(section, SettingDefinitions.ForEmbeddedMember, options, CreateSettingError);
-        return options;
+            .Where(pair => pair.Value is not null && !section.GetSection(pair.Key).GetChildren().Any())
+            .Select(pair => pair.Key);
+        var binder = new MemberOptionsBinder(SettingScope.Embedded, Errors);
+        binder.RejectUnknownKeys(leafKeys.Where(key => !IsClientKey(key)));
+        return binder.Bind(section);
     }
 
-    /// <summary>Checks options, and fills in what they leave open.</summary>
+    /// <summary>Returns validated options with a complete member list and absolute paths.</summary>
+    /// <exception cref="ConfigurationException">The options are not valid.</exception>
     public static OrdoMemberOptions ValidateAndApplyDefaults(OrdoMemberOptions options, string contentRoot)
     {
-        SettingDefinitions.ValidateValues(options, SettingDefinitions.ForEmbeddedMember, CreateSettingError);
-        var members =
-            options.Members.Count > 0
-                ? options.Members
-                :
-                [
-                    new(
-                        Math.Max(1, options.MemberId),
-                        LoopbackAddress,
-                        ApiPort: 0,
-                        PeerPort: 0,
-                        GetDefaultDataDirectory(Math.Max(1, options.MemberId))
-                    ),
-                ];
-        var cluster = ClusterFile.From([.. members.Select(ToUnparsedMember)], embedded: true, CreateSettingError);
-        var resolved = options with
+        var members = options.Members.Count > 0 ? options.Members : [CreateSingleMember(Math.Max(1, options.MemberId))];
+        var memberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId;
+        var resolved = options with { MemberId = memberId, Members = [.. members.Select(ApplyApiPort)] };
+        new MemberOptionsValidator(SettingScope.Embedded, Errors).ThrowIfInvalid(resolved);
+
+        var dataDirectory = string.IsNullOrWhiteSpace(options.DataDirectory)
+            ? resolved.SelfMemberEntry.Data
+            : options.DataDirectory;
+        return resolved with
         {
-            Members = [.. cluster.Members.Select(WithApiPort)],
-            MemberId = options.MemberId == 0 && members.Count == 1 ? members[0].Id : options.MemberId,
-            SettingNamePrefixInMessages = $"{OrdoMemberOptions.SectionName}:",
-            TlsFiles = new TlsFilePaths(
-                ResolvePath(options.TlsFiles.CertificatePath),
-                ResolvePath(options.TlsFiles.PrivateKeyPath),
-                ResolvePath(options.TlsFiles.CaPath)
-            ),
+            Members = [.. resolved.Members.OrderBy(member => member.Id)],
+            DataDirectory = Path.GetFullPath(dataDirectory, contentRoot),
+            TlsFiles = options.TlsFiles.ToAbsolute(contentRoot),
+            SettingNamePrefixInMessages = KeyPrefix,
         };
-        SettingDefinitions.ValidateCrossSettingRules(resolved, CreateSettingError);
-        resolved.DataDirectory = Path.GetFullPath(
-            string.IsNullOrWhiteSpace(options.DataDirectory) ? resolved.SelfMemberEntry.Data : options.DataDirectory,
-            contentRoot
-        );
-        return resolved;
 
-        string ResolvePath(string file) => file.Length == 0 ? "" : Path.GetFullPath(file, contentRoot);
-
-        ClusterFileMember WithApiPort(ClusterFileMember member) =>
-            options.ApiPort > 0 && (member.Id == options.MemberId || members.Count == 1)
-                ? member with
-                {
-                    ApiPort = options.ApiPort,
-                }
-                : member;
+        ClusterFileMember ApplyApiPort(ClusterFileMember member) =>
+            member.Id == memberId && options.ApiPort > 0 ? member with { ApiPort = options.ApiPort } : member;
     }
 
-    /// <summary>
-    /// Whether the client library reads a key, for itself or a client with a name; the time-out is the member's, too.
-    /// </summary>
-    private static bool IsClientSettingKey(string[] parts) =>
-        (ClientLibrarySettingKeys.Contains(parts[0]) && !parts[0].Equals("timeout", StringComparison.OrdinalIgnoreCase))
-        || (parts.Length > 1 && ClientLibrarySettingKeys.Contains(parts[1]));
+    private static ClusterFileMember CreateSingleMember(int id) =>
+        new(id, "127.0.0.1", ApiPort: 0, PeerPort: 0, ClusterFile.GetDefaultDataDirectory(id));
 
-    /// <summary>A member of the section, which may leave out its ports and its directory.</summary>
-    private static ClusterFile.UnparsedMember ToUnparsedMember(IConfigurationSection member, bool hasPeers)
-    {
-        _ = int.TryParse(member["id"], out var id);
-        return new($"{ClusterFile.MembersSettingKey}:{member.Key}", key => member[key]
-            ?? key switch
-            {
-                "apiPort" => "0",
-                "peerPort" => hasPeers ? $"{ClusterFile.GetDefaultPeerPort(id)}" : "0",
-                "data" => GetDefaultDataDirectory(id),
-                _ => null,
-            });
-    }
-
-    private static ClusterFile.UnparsedMember ToUnparsedMember(ClusterFileMember member, int index) =>
-        new($"{ClusterFile.MembersSettingKey}:{index}", key => key switch
-            {
-                "id" => $"{member.Id}",
-                "address" => member.Address,
-                "apiPort" => $"{member.ApiPort}",
-                "peerPort" => $"{member.PeerPort}",
-                _ => member.Data,
-            });
-
-    private static string GetDefaultDataDirectory(int id) => Path.Combine(DefaultDataRoot, $"member-{id}");
-
-    private static ConfigurationException CreateSettingError(string key, string? value, string allowed) =>
-        new(
-            $"{OrdoMemberOptions.SectionName}:{key} is {(value is null ? "not set" : $"'{value}'")}; allowed: {allowed}."
-        );
+    /// <summary>Matches <c>Key</c> for the default client and <c>name:Key</c> for a named client.</summary>
+    private static bool IsClientKey(string key) => key.Split(':').Take(2).Any(ClientKeys.Contains);
 }

@@ -12,7 +12,7 @@ internal sealed class MemberHealthCheck(EmbeddedMember member, IOrdoClient? clie
     )
     {
         var reason = member.MemberHost is { } host
-            ? await ReadinessCheck.GetNotReadyReasonAsync(host).WaitAsync(cancellationToken)
+            ? await host.GetNotReadyReasonAsync().WaitAsync(cancellationToken)
             : "The member in this process is not started.";
         var memberResult = reason is null
             ? HealthCheckResult.Healthy($"Member {member.Id} is ready.")

@@ -59,11 +59,7 @@ public static class OrdoMemberServiceCollectionExtensions
         services.TryAddSingleton<MemberHostOpener>(MemberHostFactory.Open);
         services.AddSingleton<EmbeddedMember>();
         services.AddHostedService(provider => provider.GetRequiredService<EmbeddedMember>());
-        services.AddSingleton<IOrdoClient>(provider =>
-        {
-            var member = provider.GetRequiredService<EmbeddedMember>();
-            return new InProcessClient(member, () => member.CallTimeout, TimeProvider.System);
-        });
+        services.AddSingleton<IOrdoClient>(provider => provider.GetRequiredService<EmbeddedMember>().CreateClient());
         return services;
     }
 

@@ -1,66 +1,60 @@
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Health.V1;
+using Grpc.Reflection;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Ordo.Server.Access;
-using Ordo.Server.Options;
-using Ordo.Server.Runtime;
+using Ordo.Server.Operations;
 using Ordo.StateMachine;
+using ServiceDescriptor = Google.Protobuf.Reflection.ServiceDescriptor;
 
 namespace Ordo.Server.Grpc;
 
-/// <summary>The services of gRPC on the API port: those of <c>ordo.v1</c>, health checking and reflection.</summary>
+/// <summary>Registers the gRPC services of the API port: all operations, health checking and reflection.</summary>
 internal static class GrpcServiceRegistration
 {
-    public static void AddServices(IServiceCollection services, MemberHost host, OrdoMemberOptions options)
+    public static void AddServices(IServiceCollection services)
     {
-        var frontEnd = new GrpcFrontEnd(host, options.RequestDeadline);
-        services.AddSingleton(provider => new SequencesService(
-            frontEnd,
-            options.RequestDeadline,
-            provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
-        ));
-        services.AddSingleton(provider => new TopicsService(
-            provider.GetRequiredService<SequencesService>(),
-            frontEnd,
-            provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
-        ));
-        services.AddSingleton(new RegistersService(frontEnd));
-        services.AddSingleton(new ClusterService(host, options.MemberId, options.RequestDeadline));
-        services.AddSingleton(provider => new HealthService(
-            host,
-            provider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
-        ));
+        services.AddSingleton<OperationService>();
+        services.AddSingleton<IServiceMethodProvider<OperationService>, OperationMethodProvider>();
+        services.AddSingleton<HealthService>();
         services.AddGrpc(grpc =>
         {
-            grpc.MaxReceiveMessageSize = NextAndPublishStreamHandler.MaxRequestFrameBytes;
-            grpc.IgnoreUnknownServices = true; // Other paths belong to REST, which says what it has there.
+            grpc.MaxReceiveMessageSize = RequestStream.MaxRequestFrameBytes;
+            grpc.IgnoreUnknownServices = true; // The REST front end answers all other paths.
         });
+
+        // AddGrpcReflection finds descriptors only through generated base classes, which operations do not use.
+        ServiceDescriptor[] descriptors =
+        [
+            .. OperationCatalog.Services,
+            Health.Descriptor,
+            global::Grpc.Reflection.V1.ServerReflection.Descriptor,
+            global::Grpc.Reflection.V1Alpha.ServerReflection.Descriptor,
+        ];
+        services.AddSingleton(new ReflectionServiceImpl(descriptors));
+        services.AddSingleton(new ReflectionV1ServiceImpl(descriptors));
         services.AddGrpcReflection();
     }
 
     public static void MapEndpoints(IEndpointRouteBuilder routes)
     {
-        // What a call needs on its names, GrpcFrontEnd sees to.
-        // Messages have their own limit: that of bodies would end a call without saying why.
+        // The early check only authenticates, because the name that a permission applies to is in the message.
+        // Messages have their own size limit. Kestrel's limit on bodies would end a long stream without a status.
         routes
-            .MapGrpcService<SequencesService>()
-            .RequirePermission(Permission.None)
+            .MapGrpcService<OperationService>()
+            .RequirePermission(Permission.None, MayBeLocalRead)
             .WithMetadata(new DisableRequestSizeLimitAttribute());
-        routes
-            .MapGrpcService<TopicsService>()
-            .RequirePermission(Permission.None)
-            .WithMetadata(new DisableRequestSizeLimitAttribute());
-        routes
-            .MapGrpcService<RegistersService>()
-            .RequirePermission(Permission.None)
-            .WithMetadata(new DisableRequestSizeLimitAttribute());
-        routes
-            .MapGrpcService<ClusterService>()
-            .RequirePermission(Permission.None)
-            .WithMetadata(new DisableRequestSizeLimitAttribute());
-        routes.MapGrpcService<HealthService>().AllowUnauthenticated();
-        routes.MapGrpcReflectionService().AllowUnauthenticated();
+        routes.MapGrpcService<HealthService>().AllowAnonymous();
+        routes.MapGrpcReflectionService().AllowAnonymous();
     }
+
+    /// <summary>
+    /// The read level is in the message. If it is not local, the operation itself waits for a quorum.
+    /// </summary>
+    private static bool MayBeLocalRead(HttpContext context) =>
+        context.GetEndpoint()!.Metadata.GetMetadata<Operation>() is { SupportsLocalReads: true };
 }

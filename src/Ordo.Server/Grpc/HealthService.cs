@@ -1,7 +1,6 @@
 using Grpc.Core;
 using Grpc.Health.V1;
-using Ordo.Protocol.V1;
-using Ordo.Server.Runtime;
+using Ordo.Server.Operations;
 using static Grpc.Health.V1.HealthCheckResponse.Types;
 
 namespace Ordo.Server.Grpc;
@@ -9,14 +8,12 @@ namespace Ordo.Server.Grpc;
 /// <summary>
 /// <c>grpc.health.v1.Health</c>: what <c>/health/ready</c> says, looked up only when somebody asks or watches.
 /// </summary>
-internal sealed class HealthService(MemberHost host, CancellationToken stopping) : Health.HealthBase
+internal sealed class HealthService(OperationHost host) : Health.HealthBase
 {
     private static readonly string[] KnownServiceNames =
     [
         "",
-        Sequences.Descriptor.FullName,
-        Topics.Descriptor.FullName,
-        Cluster.Descriptor.FullName,
+        .. OperationCatalog.Services.Select(service => service.FullName),
     ];
 
     public override async Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) =>
@@ -35,7 +32,10 @@ internal sealed class HealthService(MemberHost host, CancellationToken stopping)
         ServerCallContext context
     )
     {
-        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, stopping);
+        using var linkedSource = CancellationTokenSource.CreateLinkedTokenSource(
+            context.CancellationToken,
+            host.Stopping
+        );
         var lastSentStatus = ServingStatus.Unknown;
         while (!linkedSource.IsCancellationRequested)
         {
@@ -48,13 +48,13 @@ internal sealed class HealthService(MemberHost host, CancellationToken stopping)
                 );
             }
 
-            await Task.Delay(host.ElectionTimeoutMax, linkedSource.Token)
+            await Task.Delay(host.Member.ElectionTimeoutMax, linkedSource.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     private async Task<ServingStatus> GetStatusAsync(string service) =>
         !KnownServiceNames.Contains(service) ? ServingStatus.ServiceUnknown
-        : await ReadinessCheck.GetNotReadyReasonAsync(host) is null ? ServingStatus.Serving
+        : await host.Member.GetNotReadyReasonAsync() is null ? ServingStatus.Serving
         : ServingStatus.NotServing;
 }

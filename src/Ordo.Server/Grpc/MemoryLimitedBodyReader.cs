@@ -1,11 +1,10 @@
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Grpc.AspNetCore.Server;
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Ordo.Replication;
-using Ordo.Server.Access;
 
 namespace Ordo.Server.Grpc;
 
@@ -94,15 +93,13 @@ internal sealed class MemoryLimitedBodyReader(HttpContext context, RequestMemory
 
         // Health checks and reflection need no authentication, and never need a large message.
         Dispose();
-        _memoryReservation = PermissionRequirement.FromHttpContext(context).AllowsUnauthenticated
+        _memoryReservation = context.GetEndpoint()!.Metadata.GetMetadata<IAllowAnonymous>() is not null
             ? null
-            : memory.TryReserve(Caller.FromHttpContext(context).User, result.Buffer.Length);
+            : memory.TryReserve(context.GetCaller().User, result.Buffer.Length);
         if (_memoryReservation is null)
         {
             _inner.AdvanceTo(result.Buffer.End);
-            throw GrpcError
-                .From(new Failure(FailureKind.Unavailable, RequestMemoryLimiter.MemoryLimitReachedProblem.Detail))
-                .ToException();
+            throw RequestMemoryLimiter.LimitReachedError.ToRpcException();
         }
 
         return result;

@@ -1,55 +1,42 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Server.Access;
-using Ordo.Server.Http.OpenApi;
+using Ordo.Client;
+using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary><c>GET /health/live</c> and <c>GET /health/ready</c>.</summary>
-internal sealed class HealthEndpoints(HttpFrontEnd frontEnd)
+/// <summary>The liveness and readiness probes. They need no credentials.</summary>
+internal static class HealthEndpoints
 {
-    public void Map(IEndpointRouteBuilder routes)
+    public static void Map(IEndpointRouteBuilder routes)
     {
         routes
-            .MapGet("/health/live", HandleLivenessAsync)
-            .AllowUnauthenticated()
-            .WithApiDocsAndValidation(
-                HandleLivenessAsync,
-                "health",
-                "isLive",
-                "Whether the process answers.",
-                ApiDocs.DescribeResponse(200, "It does.", OpenApiSchemas.HealthResponse)
-            );
+            .MapGet("/health/live", () => new JsonResult<HealthResponse>(new HealthResponse("live")))
+            .AllowAnonymous()
+            .WithTags("health")
+            .WithName("isLive")
+            .WithSummary("Check whether the process responds");
         routes
-            .MapGet("/health/ready", HandleReadinessAsync)
-            .AllowUnauthenticated()
-            .WithApiDocsAndValidation(
-                HandleReadinessAsync,
-                "health",
-                "isReady",
-                "Whether this member takes requests: it knows a leader and passes a barrier within an election time-out.",
-                ApiDocs.DescribeResponse(200, "It does.", OpenApiSchemas.HealthResponse),
-                ApiDocs.ProblemResponses(503)
-            );
+            .MapGet("/health/ready", CheckReadinessAsync)
+            .AllowAnonymous()
+            .Produces<Problem>(StatusCodes.Status503ServiceUnavailable, Problem.ContentType)
+            .WithTags("health")
+            .WithName("isReady")
+            .WithSummary("Check whether this member can serve requests");
     }
 
-    private Task HandleLivenessAsync(HttpContext context) => WriteStatusAsync(context, "live");
-
-    private async Task HandleReadinessAsync(HttpContext context)
-    {
-        if (await ReadinessCheck.GetNotReadyReasonAsync(frontEnd.MemberHost) is { } reason)
-        {
-            HttpProblem.Unavailable("not-ready", reason).Write(context.Response);
-            return;
-        }
-
-        await WriteStatusAsync(context, "ready");
-    }
-
-    private static Task WriteStatusAsync(HttpContext context, string status)
-    {
-        JsonResponse.Write(context.Response, writer => writer.WriteString("status", status));
-        return Task.CompletedTask;
-    }
+    private static async Task<JsonResult<HealthResponse>> CheckReadinessAsync([FromServices] OperationHost host) =>
+        await host.Member.GetNotReadyReasonAsync() is { } reason
+            ? new(new OperationError(OrdoErrorCode.NotReady, reason))
+            : new JsonResult<HealthResponse>(new HealthResponse("ready"));
 }
+
+[Description("The result of a successful probe.")]
+internal sealed record HealthResponse(string Status);
+
+[JsonSerializable(typeof(HealthResponse))]
+internal sealed partial class HealthJsonContext : JsonSerializerContext;

@@ -1,399 +1,266 @@
 using System.Buffers;
-using System.Globalization;
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+using System.Text.Unicode;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Server.Access;
-using Ordo.Server.Http.OpenApi;
-using Ordo.StateMachine;
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary><c>/v1/topics/{name}/messages</c>: publish, read, wait for messages, or follow them as events.</summary>
-internal sealed class MessageEndpoints(HttpFrontEnd frontEnd, CancellationToken stopping)
+/// <summary>The routes that publish and read the messages of topics.</summary>
+internal static class MessageEndpoints
 {
-    private readonly MessageSseStreamer _eventStream = new(frontEnd, TimeProvider.System, stopping);
+    public const string ConsumerParameter = "consumer";
 
-    public void Map(IEndpointRouteBuilder routes)
+    /// <summary>A browser sends this header when it reconnects to an event stream.</summary>
+    private const string LastEventIdHeader = "Last-Event-ID";
+
+    private static readonly (string Suffix, int Ms)[] DurationUnits = [("ms", 1), ("s", 1000), ("m", 60_000)];
+
+    public static void Map(IEndpointRouteBuilder routes)
     {
-        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The topic.");
         routes
             .MapPost("/v1/topics/{name}/messages", PublishAsync)
-            .RequirePermission(Permission.Write)
-            .WithMetadata(RequestBody.NoKestrelSizeLimitMetadata)
-            .WithApiDocsAndValidation(
-                PublishAsync,
-                "topics",
-                "publishMessage",
-                $"Publishes a message: the body as it is, at most {TopicRules.MaxMessageBytes} bytes. Its type is kept with it.",
-                name,
-                ApiDocs.QueryParameter(
-                    "create",
-                    OpenApiSchemas.BooleanWithDefault(true),
-                    "Whether an unknown topic is created, without limits."
-                ),
-                ApiDocs.QueryParameter(
-                    "lines",
-                    OpenApiSchemas.BooleanWithDefault(false),
-                    $"Whether each line of the body is a message of its own, {TopicRules.MaxMessagesPerPublish} at most; all are published in a row, or none."
-                ),
-                ApiDocs.HeaderParameter(
-                    RequestParameterValidator.IdempotencyKeyHeader,
-                    OpenApiSchemas.IdempotencyKey,
-                    "With a key, the same request is executed once and answered the same until the key expires."
-                ),
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeRequestBody("*/*", OpenApiSchemas.BinaryBody),
-                ApiDocs.DescribeResponse(
-                    200,
-                    "The offset of the message; of the first one when there are several.",
-                    OpenApiSchemas.PublishResponse
-                ),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 422, 503, 504)
+            .Calls(MessageOperations.Publish)
+            .AcceptsRawBody()
+            .WithName("publishMessage")
+            .WithSummary("Publish the body as a message")
+            .WithDescription("The body can have any content type, which is stored with it, and up to 1,000,000 bytes.");
+        routes
+            .MapGet("/v1/topics/{name}/messages", ReadAsync)
+            .Calls(MessageOperations.Read, MessageOperations.Subscribe)
+            .Produces<MessagePageResponse>(
+                additionalContentTypes: MessageEventStream.ContentType,
+                contentType: RestJson.ContentType
+            )
+            .WithName("readMessages")
+            .WithSummary("Read a page of messages, or follow them as server-sent events")
+            .WithDescription(
+                "With Accept: text/event-stream, each message is an event. If messages were trimmed before they were "
+                    + "sent, the last event has the type offset-out-of-range and says where to continue."
             );
         routes
-            .MapGet("/v1/topics/{name}/messages", ReadOrStreamMessagesAsync)
-            .WithMetadata(_eventStream)
-            .WithApiDocsAndValidation(
-                ReadOrStreamMessagesAsync,
-                "topics",
-                "readMessages",
-                "Reads messages from an offset on, waits for them, or follows them as server-sent events.",
-                name,
-                ApiDocs.QueryParameter(
-                    "from",
-                    OpenApiSchemas.CursorOrOffset,
-                    "To continue a read, the 'cursor' of an earlier response. To begin one, an offset. The "
-                        + "default is the consumer's stored offset, or else the first retained message."
-                ),
-                ApiDocs.QueryParameter(
-                    "limit",
-                    OpenApiSchemas.PositiveInteger,
-                    $"At most so many. No page has more than {TopicTable.MaxPageMessages} messages, nor many more bytes than 256 KiB."
-                ),
-                ApiDocs.QueryParameter(
-                    "wait",
-                    OpenApiSchemas.AnyString,
-                    "How long to wait when there is no message yet, such as 500ms, 30s or 5m, which is the most."
-                ),
-                ApiDocs.QueryParameter(
-                    MessageQuery.ConsumerQueryParameterName,
-                    OpenApiSchemas.ResourceName,
-                    "The name of the consumer. With from, its place is kept first: everything before is done."
-                ),
-                ApiDocs.ReadLevelParameter(),
-                ApiDocs.HeaderParameter(
-                    MessageQuery.LastEventIdHeader,
-                    OpenApiSchemas.AnyString,
-                    "The id of an event: goes on behind it, whatever from says."
-                ),
-                ApiDocs.DescribeResponse(
-                    200,
-                    "The messages, and the cursor at which to continue. There are none at the end of the topic.",
-                    OpenApiSchemas.MessagePage
-                ),
-                ApiDocs.DescribeAlternativeContentType(
-                    200,
-                    MessageSseStreamer.ContentType,
-                    OpenApiSchemas.AnyString,
-                    "With Accept: text/event-stream, each message is an event when it comes. When messages are gone, an event offset-out-of-range tells where to go on, and is the last one."
-                ),
-                ApiDocs.ProblemResponses(400, 404, 409, 410, 503, 504)
-            );
-        routes
-            .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipMessageAsync)
-            .WithApiDocsAndValidation(
-                SkipMessageAsync,
-                "topics",
-                "skipMessage",
-                "Has replicas leave out a message that they cannot apply.",
-                name,
-                ApiDocs.PathParameter("offset", OpenApiSchemas.PositiveInteger, "The message."),
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeResponse(204, "Replicas go on behind it."),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
+            .MapPost("/v1/topics/{name}/messages/{offset}/skip", SkipAsync)
+            .Calls(MessageOperations.Skip)
+            .WithName("skipMessage")
+            .WithSummary("Make replicas skip a message that they cannot apply");
     }
 
-    private async Task PublishAsync(HttpContext context)
-    {
-        if (!TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
-        {
-            return;
-        }
-
-        var (body, rejection) = await RequestBody.ReadBytesAsync(context.Request, TopicRules.MaxMessageBytes);
-        if (rejection is { } bodyProblem)
-        {
-            bodyProblem.Write(context.Response);
-        }
-        else if (
-            !TryParsePublishRequest(context.Request, name, body, out var command, out var session, out var problem)
-        )
-        {
-            problem.Write(context.Response);
-        }
-        else if (await frontEnd.SubmitOrWriteProblemAsync(context, command, session) is { } result)
-        {
-            JsonResponse.Write(context.Response, writer =>
-            {
-                writer.WriteString("name", name);
-                writer.WriteNumber("offset", result.FirstIdOrOffset);
-                if (command.IdempotencyKey is not null)
-                {
-                    writer.WriteString("keyExpires", UnixTime.ToIsoString(result.IdempotencyKeyExpiresAtMs));
-                }
-            });
-        }
-    }
-
-    private static bool TryParsePublishRequest(
-        HttpRequest request,
+    private static async Task<JsonResult<PublishResponse>> PublishAsync(
         string name,
-        ReadOnlySequence<byte> body,
-        out PublishCommand command,
-        out SessionRequestId? session,
-        out HttpProblem problem
+        [Description("Whether to create a missing topic. The default is true.")] bool? create,
+        [Description("Whether each line is a message. All lines are published consecutively, or none.")] bool? lines,
+        [IntegerRange(1), Description("Publishes only if the first message would get this offset.")] long? expectOffset,
+        [FromHeader(Name = RestHeaders.IdempotencyKey), NotEmpty, Description(NextBody.KeyHelp)] string? key,
+        SessionHeaders session,
+        RestCall call
     )
     {
-        command = null!;
-        if (!SessionHeaders.TryRead(request.Headers, out session, out problem))
+        var body = (await RequestBody.ReadAsync(call.Request, StateMachine.TopicRules.MaxMessageBytes)).ToArray();
+        var request = new PublishRequest
         {
-            return false;
-        }
-
-        var (create, isLines) = (true, false);
-        var invalidParameter =
-            !NextIdsEndpoint.TryParseBoolean(request.Query["create"], defaultValue: true, out create) ? "create"
-            : !NextIdsEndpoint.TryParseBoolean(request.Query["lines"], defaultValue: false, out isLines) ? "lines"
-            : null;
-        if (invalidParameter is not null)
+            Topic = name,
+            Publication = new Publication(),
+            MustExist = create == false,
+            Key = key ?? "",
+            Session = session.Request,
+        };
+        foreach (var data in lines == true ? SplitLines(body) : [body])
         {
-            problem = HttpProblem.Invalid(
-                $"{invalidParameter} is {ClientInputText.QuoteAndTruncate(request.Query[invalidParameter])}; allowed: true or false."
+            request.Publication.Messages.Add(
+                new NewMessage { Data = UnsafeByteOperations.UnsafeWrap(data), Type = call.Request.ContentType ?? "" }
             );
-            return false;
         }
 
-        var (data, type, keys) = (
-            body.ToArray(),
-            request.ContentType ?? "",
-            request.Headers[RequestParameterValidator.IdempotencyKeyHeader]
-        );
-        command = new PublishCommand(
-            name,
-            isLines ? LineMessageSplitter.Split(data, type) : [new MessageContent(data, type)],
-            create,
-            keys.Count == 0 ? null : keys.ToString()
-        );
-        var error =
-            keys.Count > 1
-                ? $"{RequestParameterValidator.IdempotencyKeyHeader} must be given once."
-                : command.Validate();
-        problem = error is null ? default : HttpProblem.Invalid(error);
-        return error is null;
+        if (expectOffset is { } offset)
+        {
+            request.ExpectOffset = offset;
+        }
+
+        return await call.RunAsync(MessageOperations.Publish, request, reply =>
+        {
+            call.ReportReplayed(reply.Replayed);
+            return new PublishResponse(name, reply.First, RestJson.FormatTimeOrNull(reply.KeyExpiresMs));
+        });
     }
-
-    private async Task ReadOrStreamMessagesAsync(HttpContext context)
-    {
-        if (!TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
-        {
-            return;
-        }
-
-        if (!MessageQuery.TryRead(context.Request, name, out var query, out var problem))
-        {
-            problem.Write(context.Response);
-        }
-        else if (
-            await ReadFirstPageAsync(context, query) is { } found
-            && await StoreConsumerOffsetAsync(context, query, found)
-        )
-        {
-            var isRemoved =
-                found.Page is { Kind: TopicPageKind.TopicNotFound } && !found.StartCursor.IsAtStartWithoutTopicId;
-            if (MessageSseStreamer.IsEventStreamRequest(context) && !isRemoved)
-            {
-                var sendsCursor = found.Page is null && query.StartCursor.TopicId == 0;
-                await _eventStream.SendAsync(context, name, found.StartCursor, sendsCursor);
-            }
-            else if ((found.Page ?? await WaitForMessagesAsync(context, query, found.StartCursor)) is { } page)
-            {
-                WritePageIfStillPermitted(context, name, page);
-            }
-        }
-    }
-
-    /// <summary>Reads the first page. Returns null after it has written a problem.</summary>
-    private async Task<FirstPageResult?> ReadFirstPageAsync(HttpContext context, MessageQuery query)
-    {
-        var found = await frontEnd.ReadStateOrWriteProblemAsync(context, state => ReadFirstPage(state, query));
-        var mayBeAhead =
-            found?.Page
-                is { Kind: TopicPageKind.TopicNotFound }
-                    or {
-                        CursorError: CursorError.TopicIdMismatch or CursorError.BeyondEnd or CursorError.UnknownConsumer
-                    }
-            && !query.StartCursor.IsAtStartWithoutTopicId;
-        if (!mayBeAhead || context.Request.Query["read"] != "local")
-        {
-            return found;
-        }
-
-        // The cursor may come from a member that is ahead of this one, so only current state can reject it.
-        var current = await frontEnd.MemberHost.ReadAsync(
-            state => ReadFirstPage(state, query),
-            local: false,
-            frontEnd.RequestTimeout
-        );
-        return HttpFrontEnd.GetValueOrWriteProblem(context, current);
-    }
-
-    private static FirstPageResult ReadFirstPage(OrdoState state, MessageQuery query)
-    {
-        var cursor = state.Topics.BindCursorToTopicId(query.TopicName, query.StartCursor);
-        var topic =
-            cursor.NextOffset == 0 || query.ConsumerName is not null ? state.Topics.Find(query.TopicName) : null;
-        long storedOffset = 0;
-        var isNewConsumer =
-            query.ConsumerName is { } consumer
-            && topic?.NextOffsetByConsumer.TryGetValue(consumer, out storedOffset) == false;
-        if (cursor.NextOffset == 0 && topic is not null)
-        {
-            cursor = new TopicCursor(topic.Id, storedOffset > 0 ? storedOffset : topic.FirstRetainedOffset);
-        }
-
-        var page = state.Topics.ReadPage(query.TopicName, cursor, query.MaxMessages);
-
-        // A plain offset does not identify its topic, but the consumer does: it is removed together with the topic.
-        var wouldSkip =
-            isNewConsumer
-            && query.StartCursor.TopicId == 0
-            && query.StartCursor.NextOffset > topic!.FirstRetainedOffset;
-        if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
-        {
-            page = new TopicPage(TopicPageKind.OffsetOutOfRange, topic!.Id, [])
-            {
-                NextCursor = new TopicCursor(topic.Id, topic.FirstRetainedOffset),
-                CursorError = CursorError.UnknownConsumer,
-            };
-        }
-
-        return new FirstPageResult(cursor, page, isNewConsumer);
-    }
-
-    /// <summary>Creates the consumer or stores its offset. Returns false after it has written a problem.</summary>
-    /// <remarks>
-    /// Not that in a topic which is another one now: the reader would never notice what it misses there.
-    /// </remarks>
-    private async Task<bool> StoreConsumerOffsetAsync(HttpContext context, MessageQuery query, FirstPageResult found) =>
-        query.ConsumerName is null
-        || (query.StartCursor.NextOffset == 0 && !found.IsNewConsumer)
-        || found.Page is { Kind: not TopicPageKind.Messages }
-        || await frontEnd.SubmitOrWriteProblemAsync(
-            context,
-            new SetConsumerOffsetCommand(
-                query.TopicName,
-                query.ConsumerName,
-                found.StartCursor.NextOffset,
-                TopicId: found.StartCursor.TopicId
-            ),
-            session: null
-        )
-            is not null;
 
     /// <summary>
-    /// Waits for messages. The page is empty when none came in time; null is a problem, which is written then.
+    /// Stops one line after the limit, because that is enough for the operation to reject the request.
     /// </summary>
-    private async Task<TopicPage?> WaitForMessagesAsync(HttpContext context, MessageQuery query, TopicCursor cursor)
+    private static List<ReadOnlyMemory<byte>> SplitLines(ReadOnlyMemory<byte> text)
     {
-        var emptyPage = new TopicPage(TopicPageKind.Messages, cursor.TopicId, []) { NextCursor = cursor };
-        if (query.LongPollTimeout == TimeSpan.Zero)
+        var lines = new List<ReadOnlyMemory<byte>>();
+        while (!text.IsEmpty && lines.Count <= StateMachine.TopicRules.MaxMessagesPerPublish)
         {
-            return emptyPage;
+            var end = text.Span.IndexOf((byte)'\n');
+            var line = end < 0 ? text : text[..end];
+            lines.Add(line.Span.EndsWith("\r"u8) ? line[..^1] : line);
+            text = end < 0 ? default : text[(end + 1)..];
         }
 
-        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        timeoutSource.CancelAfter(query.LongPollTimeout);
-        try
-        {
-            return HttpFrontEnd.GetValueOrWriteProblem(
-                context,
-                await frontEnd.MemberHost.WaitForValueAsync(
-                    query.TopicName,
-                    state => state.Topics.ReadPage(query.TopicName, cursor, query.MaxMessages),
-                    local: true,
-                    frontEnd.RequestTimeout,
-                    timeoutSource.Token
-                )
-            );
-        }
-        catch (OperationCanceledException)
-        {
-            return emptyPage;
-        }
+        return lines;
     }
 
-    /// <summary>A long poll can outlast the permission that admitted it, so the permission is checked again.</summary>
-    private static void WritePageIfStillPermitted(HttpContext context, string name, TopicPage page)
+    private static async Task<IResult> ReadAsync(
+        string name,
+        [Description("A cursor or an offset. The default is the consumer's offset, or the oldest message.")]
+            string? from,
+        [IntegerRange(1), Description("The maximum number of messages. A page has at most 1,000.")] long? limit,
+        [Description("How long to wait for a message, such as 500ms or 30s, up to 5m.")] string? wait,
+        [NotEmpty, Description("A consumer. With from, everything before that is acknowledged.")] string? consumer,
+        [FromHeader(Name = LastEventIdHeader), Description("The ID of the last event. It overrides from.")]
+            string? lastEventId,
+        RestCall call
+    )
     {
-        if (Caller.FromHttpContext(context).CheckPermission(Permission.Read, name) is { } denied)
-        {
-            denied.Write(context.Response);
-            return;
-        }
+        var start = from is null ? default : Cursor.ParseCursorOrOffset(nameof(from), from);
+        start = lastEventId is null ? start : Cursor.Parse(LastEventIdHeader, lastEventId);
+        var waitMs = wait is null ? 0 : ParseWaitMs(wait);
+        call.MeasureRepliesWith(frame => ((MessageFrame)frame).Messages.Sum(MessageResponse.EstimateBytes));
 
-        WritePage(context.Response, name, page);
-    }
-
-    private static void WritePage(HttpResponse response, string name, TopicPage page)
-    {
-        if (page.Kind == TopicPageKind.TopicNotFound)
+        if (MessageEventStream.IsRequested(call.Request.HttpContext))
         {
-            CommandProblemFactory.UnknownTopic(name).Write(response);
-        }
-        else if (page.Kind == TopicPageKind.OffsetOutOfRange)
-        {
-            OffsetOutOfRangeProblem.Write(response, name, page);
-        }
-        else if (
-            RequestMemoryLimiter.ReserveUntilRequestEnds(response.HttpContext, MessageJson.EstimateBytes(page)) is
-            { } busy
-        )
-        {
-            busy.Write(response);
-        }
-        else
-        {
-            JsonResponse.Write(response, writer =>
+            var subscription = new SubscribeRequest
             {
-                writer.WriteStartArray("messages");
-                foreach (var message in page.Messages)
-                {
-                    MessageJson.Write(writer, page.TopicId, message);
-                }
-
-                writer.WriteEndArray();
-                MessageJson.WriteNextCursor(writer, page.NextCursor);
-            });
+                Topic = name,
+                Next = start.Next,
+                TopicId = start.TopicId,
+                Consumer = consumer ?? "",
+                Level = call.ReadLevel,
+                WaitForTopic = true,
+                ConfirmStart = true,
+            };
+            var frames = call.Stream(MessageOperations.Subscribe, subscription);
+            return new MessageEventStream(frames, start, call.ReportReadLevel, TimeProvider.System);
         }
+
+        var request = new ReadMessagesRequest
+        {
+            Topic = name,
+            Next = start.Next,
+            TopicId = start.TopicId,
+            Limit = (uint)Math.Min(limit ?? 0, uint.MaxValue),
+            WaitMs = waitMs,
+            Consumer = consumer ?? "",
+            Level = call.ReadLevel,
+        };
+        return await call.RunAsync(MessageOperations.Read, request, MessagePageResponse.From);
     }
 
-    private async Task SkipMessageAsync(HttpContext context)
+    private static uint ParseWaitMs(string text)
     {
-        var text = (string)context.Request.RouteValues["offset"]!;
-        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
-        {
-            HttpProblem
-                .Invalid($"The offset is {ClientInputText.QuoteAndTruncate(text)}; allowed: a whole number from 1 on.")
-                .Write(context.Response);
-        }
-        else if (TopicEndpoints.TryGetRouteNameOrWriteProblem(context, out var name))
-        {
-            await frontEnd.SubmitAndRespondNoContentAsync(context, new SkipMessageCommand(name, offset));
-        }
+        var (suffix, unitMs) = Array.Find(DurationUnits, unit => text.EndsWith(unit.Suffix, StringComparison.Ordinal));
+        return
+            unitMs > 0
+            && ValueRule.TryParseNumber(text[..^suffix.Length], out var count)
+            && count <= MessageOperations.MaxWaitMs / unitMs
+            ? (uint)(count * unitMs)
+            : throw BindingException.InvalidValue("wait", text, "a time such as 500ms, 30s or 2m, up to 5m");
     }
 
-    /// <summary>Where a read begins, and what is there; no page when that offset is not there yet.</summary>
-    private sealed record FirstPageResult(TopicCursor StartCursor, TopicPage? Page, bool IsNewConsumer);
+    private static Task<NoContentResult> SkipAsync(
+        string name,
+        [IntegerRange(1), Description("The message.")] long offset,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            MessageOperations.Skip,
+            new()
+            {
+                Topic = name,
+                Offset = offset,
+                Session = session.Request,
+            }
+        );
 }
+
+[Description("The offset of the published message, or of the first one if there are several.")]
+internal sealed record PublishResponse(
+    string Name,
+    long Offset,
+    [property: Description("With a key: when the key expires, in UTC.")] string? KeyExpires = null
+);
+
+[Description("Messages, and the position at which to continue. The page is empty at the end of the topic.")]
+internal sealed record MessagePageResponse(IEnumerable<MessageResponse> Messages, long Next, string Cursor)
+{
+    public static MessagePageResponse From(MessageFrame frame) =>
+        new(
+            frame.Messages.Select(message => MessageResponse.From(frame.TopicId, message)),
+            frame.Next,
+            new Cursor(frame.TopicId, frame.Next).ToString()
+        );
+}
+
+[Description("A message. It has data if it is UTF-8 text with a textual content type, and otherwise base64.")]
+internal sealed record MessageResponse(
+    long Offset,
+    [property: Description("When the message was published, in UTC.")] string Time,
+    [property: Description("The content type.")] string Type,
+    [property: JsonPropertyOrder(1), Description("The position after this message.")] string Cursor,
+    string? Data = null,
+    byte[]? Base64 = null
+)
+{
+    /// <summary>The last type is the default of <c>curl -d</c>.</summary>
+    private static readonly string[] TextContentTypes =
+    [
+        "application/json",
+        "application/xml",
+        "application/x-www-form-urlencoded",
+    ];
+
+    public static MessageResponse From(ulong topicId, Message message)
+    {
+        var isText = IsTextContentType(message.Type) && Utf8.IsValid(message.Data.Span);
+        return new(
+            message.Offset,
+            UnixTime.ToIsoString(message.TimeMs),
+            message.Type,
+            new Cursor(topicId, message.Offset + 1).ToString(),
+            isText ? message.Data.ToStringUtf8() : null,
+            isText ? null : message.Data.ToByteArray()
+        );
+    }
+
+    /// <summary>Estimates the size of a message as JSON. A byte that must be escaped can take six.</summary>
+    public static long EstimateBytes(Message message)
+    {
+        const int FieldBytes = 120;
+        var bytes = FieldBytes + message.Type.Length + (message.Data.Length * 4L / 3);
+        foreach (var value in IsTextContentType(message.Type) ? message.Data.Span : [])
+        {
+            bytes += value is < (byte)' ' or > (byte)'~' ? 5 : 0;
+        }
+
+        return bytes;
+    }
+
+    private static bool IsTextContentType(string type)
+    {
+        var mediaType = type.Split(';', 2)[0].TrimEnd();
+        return mediaType.Length == 0
+            || mediaType.StartsWith("text/", StringComparison.OrdinalIgnoreCase)
+            || mediaType.EndsWith("+json", StringComparison.OrdinalIgnoreCase)
+            || mediaType.EndsWith("+xml", StringComparison.OrdinalIgnoreCase)
+            || TextContentTypes.Contains(mediaType, StringComparer.OrdinalIgnoreCase);
+    }
+}
+
+/// <summary>Where a reader can continue after its cursor was rejected.</summary>
+internal sealed record ResumeResponse(long Checkpoint, long Next, string Cursor)
+{
+    public static ResumeResponse From(ResumePoint resume) =>
+        new(resume.CheckpointOffset, resume.NextOffset, new Cursor(resume.TopicId, resume.NextOffset).ToString());
+}
+
+[JsonSerializable(typeof(PublishResponse))]
+[JsonSerializable(typeof(MessagePageResponse))]
+[JsonSerializable(typeof(ResumeResponse))]
+internal sealed partial class MessageJsonContext : JsonSerializerContext;

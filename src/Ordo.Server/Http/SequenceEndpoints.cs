@@ -1,237 +1,426 @@
-using System.Text.Json;
+using System.ComponentModel;
+using System.Globalization;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Server.Access;
-using Ordo.Server.Http.OpenApi;
-using Ordo.StateMachine;
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>
-/// <c>/v1/sequences</c> and <c>/v1/sequences/{name}</c>: list, show, create, change and remove sequences.
-/// </summary>
-internal sealed class SequenceEndpoints(HttpFrontEnd frontEnd)
+/// <summary>The routes that issue IDs, and that manage sequences and their idempotency keys.</summary>
+internal static class SequenceEndpoints
 {
-    public void Map(IEndpointRouteBuilder routes)
+    public static void Map(IEndpointRouteBuilder routes)
     {
-        var list = new PagedListEndpoint<SequenceState>(
-            frontEnd,
-            "sequence",
-            static (state, after, limit) => state.Sequences.List(after, limit),
-            static sequence => sequence.Name,
-            static (writer, sequence) =>
-                WriteProperties(
-                    writer,
-                    sequence.Name,
-                    sequence.LastId,
-                    sequence.Step,
-                    sequence.IdempotencyKeyRetentionMs
-                )
-        );
-        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The sequence.");
         routes
-            .MapGet("/v1/sequences", list.HandleAsync)
-            .WithApiDocsAndValidation(
-                list.HandleAsync,
-                "sequences",
-                "listSequences",
-                "The sequences in ordinal order of their names.",
-                ApiDocs.QueryParameter("after", OpenApiSchemas.AnyString, "Only names behind this one."),
-                ApiDocs.QueryParameter(
-                    "limit",
-                    OpenApiSchemas.PositiveInteger,
-                    "At most so many; all when it is not given."
-                ),
-                ApiDocs.ReadLevelParameter(),
-                ApiDocs.DescribeResponse(
-                    200,
-                    "The sequences. A long list is read while it is sent: each sequence that was there all the while is in it once, with an id as late as its last one when the request came, or later.",
-                    OpenApiSchemas.SequenceList
-                ),
-                ApiDocs.ProblemResponses(400, 503)
-            );
+            .MapPost("/v1/sequences/{name}/next", NextAsync)
+            .Calls(SequenceOperations.Next, RegisterOperations.Issue)
+            .WithName("nextIds")
+            .WithSummary("Issue the next IDs of a sequence")
+            .WithDescription("Issues all requested IDs or none. The body is an alternative to the parameters.");
+        routes
+            .MapGet("/v1/sequences", ListAsync)
+            .Calls(SequenceOperations.List)
+            .Produces<SequenceListResponse>()
+            .WithName("listSequences")
+            .WithSummary("List the sequences in ordinal order of their names")
+            .WithDescription("A long list is read while it is sent, so it is not a snapshot.");
         routes
             .MapGet("/v1/sequences/{name}", GetAsync)
-            .WithApiDocsAndValidation(
-                GetAsync,
-                "sequences",
-                "getSequence",
-                "One sequence.",
-                name,
-                ApiDocs.ReadLevelParameter(),
-                ApiDocs.DescribeResponse(
-                    200,
-                    "The sequence; last is one step before its start when no id was given.",
-                    OpenApiSchemas.Sequence
-                ),
-                ApiDocs.ProblemResponses(400, 404, 503)
-            );
+            .Calls(SequenceOperations.Get)
+            .WithName("getSequence")
+            .WithSummary("Describe a sequence");
         routes
             .MapPut("/v1/sequences/{name}", CreateAsync)
-            .RequirePermission(Permission.Write)
-            .WithApiDocsAndValidation(
-                CreateAsync,
-                "sequences",
-                "createSequence",
-                "Creates a sequence: of ids, or with a format of numbers as people print them.",
-                name,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeRequestBody(OpenApiSchemas.CreateSequenceRequest),
-                ApiDocs.DescribeResponse(201, "It was created.", OpenApiSchemas.CreateSequenceResponse),
-                ApiDocs.DescribeResponse(200, "It was there, just as asked for.", OpenApiSchemas.Sequence),
-                ApiDocs.ProblemResponses(400, 409, 413, 415, 503, 504)
-            );
+            .Calls(SequenceOperations.Create, RegisterOperations.Create)
+            .Produces<SequenceResponse>(StatusCodes.Status201Created)
+            .WithName("createSequence")
+            .WithSummary("Create a sequence")
+            .WithDescription("Returns status 200 if the sequence already exists with these settings.");
         routes
             .MapPatch("/v1/sequences/{name}", UpdateAsync)
-            .WithApiDocsAndValidation(
-                UpdateAsync,
-                "sequences",
-                "updateSequence",
-                "Changes how long a sequence keeps the keys that come from now on, or how its numbers are printed from the next period on.",
-                name,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeRequestBody(OpenApiSchemas.UpdateSequenceRequest),
-                ApiDocs.DescribeResponse(200, "The sequence as it is now.", OpenApiSchemas.Sequence),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
+            .Calls(SequenceOperations.SetKeyRetention, RegisterOperations.SetFormat)
+            .WithName("updateSequence")
+            .WithSummary("Change the retention of new keys, or the format from the next period on");
         routes
             .MapDelete("/v1/sequences/{name}", RemoveAsync)
-            .WithApiDocsAndValidation(
-                RemoveAsync,
-                "sequences",
-                "removeSequence",
-                "Removes a sequence and its keys. Its name comes back only when it is created again.",
-                name,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeResponse(204, "It was removed."),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
+            .Calls(SequenceOperations.Remove)
+            .WithName("removeSequence")
+            .WithSummary("Remove a sequence and its keys");
+        routes
+            .MapGet("/v1/sequences/{name}/keys/{**key}", GetKeyAsync)
+            .Calls(SequenceOperations.DescribeKey)
+            .WithName("getIdempotencyKey")
+            .WithSummary("Look up the IDs that an idempotency key received");
     }
 
-    private async Task GetAsync(HttpContext context)
+    private static Task<JsonResult<NextResponse>> NextAsync(
+        string name,
+        [IntegerRange(1, StateMachine.SequenceRules.MaxIdsPerCommand), Description(NextBody.CountHelp)] long? count,
+        [Description(NextBody.CreateHelp)] bool? create,
+        [Description(NextBody.DateHelp)] DateOnly? date,
+        [FromHeader(Name = RestHeaders.IdempotencyKey), NotEmpty, Description(NextBody.KeyHelp)] string? key,
+        JsonBody<NextBody> body,
+        SessionHeaders session,
+        RestCall call
+    )
     {
-        if (!TryGetRouteNameOrWriteProblem(context, out var name))
+        var ids = (uint)(Merge("count", count, body.Value.Count) ?? 1);
+        var mustExist = Merge("create", create, body.Value.Create) == false;
+        var idempotencyKey = Merge("key", key, body.Value.Key) ?? "";
+        if (Merge("date", date, body.Value.Date) is not { } documentDate)
         {
-            return;
-        }
-
-        WriteResponse(
-            context,
-            name,
-            await frontEnd.ReadStateOrWriteProblemAsync(context, state => FindSequence(state, name))
-        );
-    }
-
-    private static void WriteResponse(HttpContext context, string name, SequenceLookupResult? found)
-    {
-        if (found is { Exists: false })
-        {
-            CommandProblemFactory.UnknownSequence(name).Write(context.Response);
-        }
-        else if (found is not null)
-        {
-            JsonResponse.Write(context.Response, writer => WriteProperties(writer, found));
-        }
-    }
-
-    private static SequenceLookupResult FindSequence(OrdoState state, string name) =>
-        new(state.Sequences.TryGet(name, out var sequence), sequence, state.Registers.DescribeRegister(name));
-
-    private static void WriteProperties(Utf8JsonWriter writer, SequenceLookupResult found)
-    {
-        WriteProperties(
-            writer,
-            found.Sequence.Name,
-            found.Sequence.LastId,
-            found.Sequence.Step,
-            found.Sequence.IdempotencyKeyRetentionMs
-        );
-        if (found.Register is { } register)
-        {
-            RegisterFormatter.WriteJson(writer, register);
-        }
-    }
-
-    private async Task CreateAsync(HttpContext context)
-    {
-        if (
-            TryGetRouteNameOrWriteProblem(context, out var name)
-            && await frontEnd.SubmitOrWriteProblemAsync<Command>(context, name, SequenceBodyParser.TryReadCreateBody)
-                is { } result
-        )
-        {
-            context.Response.StatusCode = result.AlreadyExisted
-                ? StatusCodes.Status200OK
-                : StatusCodes.Status201Created;
-            context.Response.Headers.Location = $"/v1/sequences/{name}";
-            var view = new SequenceState(
-                name,
-                result.SequenceStart,
-                result.SequenceStep,
-                result.LastIdOrOffset,
-                result.IdempotencyKeyRetentionMs
-            );
-            var register = await frontEnd.MemberHost.ReadAsync(
-                state => state.Registers.DescribeRegister(name),
-                local: true,
-                frontEnd.RequestTimeout
-            ); // Which has it by now.
-            JsonResponse.Write(context.Response, writer =>
+            var next = new NextRequest
             {
-                WriteProperties(writer, new SequenceLookupResult(Exists: true, view, register.Value));
-                if (result.FirstIdOrOffset > 0)
+                Name = name,
+                Count = ids,
+                MustExist = mustExist,
+                Key = idempotencyKey,
+                Session = session.Request,
+            };
+            return call.RunAsync(SequenceOperations.Next, next, ToResponse);
+        }
+
+        var issue = new Issue { Date = documentDate.ToString("O", CultureInfo.InvariantCulture), Count = ids };
+        return call.RunAsync(
+            RegisterOperations.Issue,
+            new()
+            {
+                Name = name,
+                Issue = issue,
+                Key = idempotencyKey,
+                Session = session.Request,
+            },
+            ToResponse
+        );
+
+        NextResponse ToResponse(NextReply reply)
+        {
+            call.ReportReplayed(reply.Replayed);
+            return NextResponse.From(name, reply);
+        }
+    }
+
+    /// <summary>Combines a value that a request can have both as a parameter and in its body.</summary>
+    private static T Merge<T>(string name, T parameter, T inBody) =>
+        parameter is null || inBody is null || EqualityComparer<T>.Default.Equals(parameter, inBody)
+            ? parameter ?? inBody
+            : throw BindingException.Invalid(
+                $"The body and the parameters have different values for '{name}'. Send it once."
+            );
+
+    private static Task ListAsync(
+        [Description("Lists only the names after this one.")] string? after,
+        [IntegerRange(1), Description("The maximum number of sequences. The default is all.")] long? limit,
+        RestCall call
+    ) =>
+        call.SendJsonListAsync(
+            "sequences",
+            call.ListPagesAsync(
+                SequenceOperations.List,
+                after,
+                limit,
+                reply => reply.Sequences,
+                sequence => sequence.Name
+            ),
+            page => page.Select(SequenceResponse.From)
+        );
+
+    private static Task<JsonResult<SequenceResponse>> GetAsync(string name, RestCall call) =>
+        call.RunAsync(SequenceOperations.Get, new() { Name = name, Level = call.ReadLevel }, SequenceResponse.From);
+
+    private static Task<JsonResult<SequenceResponse>> CreateAsync(
+        string name,
+        JsonBody<CreateSequenceBody> body,
+        SessionHeaders session,
+        RestCall call
+    )
+    {
+        return body.Value.Format is null
+            ? call.RunAsync(SequenceOperations.Create, body.Value.ToSequenceRequest(name, session.Request), ToResponse)
+            : call.RunAsync(RegisterOperations.Create, body.Value.ToRegisterRequest(name, session.Request), ToResponse);
+
+        SequenceResponse ToResponse(Sequence sequence)
+        {
+            call.ReportCreated($"/v1/sequences/{name}", sequence.Existed);
+            return SequenceResponse.From(sequence) with
+            {
+                RemovedNext = sequence.RemovedNext > 0 ? sequence.RemovedNext : null,
+            };
+        }
+    }
+
+    private static Task<JsonResult<SequenceResponse>> UpdateAsync(
+        string name,
+        JsonBody<UpdateSequenceBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        body.Value switch
+        {
+            { KeyRetentionMs: { } retention, Format: null } => call.RunAsync(
+                SequenceOperations.SetKeyRetention,
+                new()
                 {
-                    writer.WriteNumber("removedNext", result.FirstIdOrOffset);
-                }
-            });
-        }
-    }
+                    Name = name,
+                    KeyRetentionMs = retention,
+                    Session = session.Request,
+                },
+                SequenceResponse.From
+            ),
+            { KeyRetentionMs: null, Format: { } format } => call.RunAsync(
+                RegisterOperations.SetFormat,
+                new()
+                {
+                    Name = name,
+                    Format = format,
+                    Session = session.Request,
+                },
+                SequenceResponse.From
+            ),
+            _ => throw BindingException.Invalid("Send exactly one of the fields keyRetentionMs and format."),
+        };
 
-    private async Task UpdateAsync(HttpContext context)
+    private static Task<NoContentResult> RemoveAsync(string name, SessionHeaders session, RestCall call) =>
+        call.RunAsync(SequenceOperations.Remove, new() { Name = name, Session = session.Request });
+
+    private static Task<JsonResult<KeyResponse>> GetKeyAsync(
+        string name,
+        [Description("The percent-encoded key.")] string? key,
+        RestCall call
+    )
     {
-        if (
-            TryGetRouteNameOrWriteProblem(context, out var name)
-            && await frontEnd.SubmitOrWriteProblemAsync<Command>(context, name, SequenceBodyParser.TryReadUpdateBody)
-                is not null
-        )
-        {
-            WriteResponse(
-                context,
-                name,
-                await frontEnd.ReadLocalStateOrAbortAsync(context, state => FindSequence(state, name))
-            ); // This member's own state has the change.
-        }
+        var exactKey = GetExactKey(call.Request, key);
+        return call.RunAsync(
+            SequenceOperations.DescribeKey,
+            new()
+            {
+                Name = name,
+                Key = exactKey,
+                Level = call.ReadLevel,
+            },
+            reply => KeyResponse.From(name, exactKey, reply)
+        );
     }
 
-    private async Task RemoveAsync(HttpContext context)
+    /// <summary>Decodes the key from the raw path. The route value does not distinguish %2F from %252F.</summary>
+    /// <returns>
+    /// An empty key, which is invalid, if the raw path differs from the routed one, as with dot segments.
+    /// </returns>
+    private static string GetExactKey(HttpRequest request, string? routedKey)
     {
-        if (TryGetRouteNameOrWriteProblem(context, out var name))
-        {
-            await frontEnd.SubmitAndRespondNoContentAsync(context, new RemoveSequenceCommand(name));
-        }
+        const int SegmentsBeforeKey = 5; // Includes the empty segment before the first slash.
+        var path = request.HttpContext.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?', 2)[0];
+        var segments = path.Split('/', SegmentsBeforeKey + 1);
+        var key = segments.Length > SegmentsBeforeKey ? Uri.UnescapeDataString(segments[SegmentsBeforeKey]) : "";
+        return UnescapeSlashes(key) == UnescapeSlashes(routedKey) ? key : "";
+
+        static string? UnescapeSlashes(string? text) => text?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
     }
-
-    /// <summary>The name in the path; false when it cannot be one, and then the problem is written.</summary>
-    internal static bool TryGetRouteNameOrWriteProblem(HttpContext context, out string name, string kind = "sequence")
-    {
-        name = (string)context.Request.RouteValues["name"]!;
-        if (ResourceNameRules.Validate(name, kind) is not { } error)
-        {
-            return true;
-        }
-
-        HttpProblem.Invalid(error).Write(context.Response);
-        return false;
-    }
-
-    private static void WriteProperties(Utf8JsonWriter writer, string name, long last, long step, long keyRetentionMs)
-    {
-        writer.WriteString("name", name);
-        writer.WriteNumber("last", last);
-        writer.WriteNumber("step", step);
-        writer.WriteNumber("keyRetentionMs", keyRetentionMs);
-    }
-
-    private sealed record SequenceLookupResult(bool Exists, SequenceState Sequence, RegisterDescription? Register);
 }
+
+[Description("An alternative to the parameters of the request. A value that is in both must be the same.")]
+[AllowsNullMembers]
+internal sealed record NextBody(
+    [property: IntegerRange(1, StateMachine.SequenceRules.MaxIdsPerCommand), Description(NextBody.CountHelp)]
+        long? Count = null,
+    [property: Description(NextBody.CreateHelp)] bool? Create = null,
+    [property: NotEmpty, Description(NextBody.KeyHelp)] string? Key = null,
+    [property: Description(NextBody.DateHelp)] DateOnly? Date = null
+)
+{
+    public const string CountHelp = "The number of IDs. The default is 1.";
+    public const string CreateHelp =
+        "Whether to create a missing sequence with start 1 and step 1. The default is true.";
+    public const string KeyHelp = "An idempotency key. Until it expires, a retry receives the same result.";
+    public const string DateHelp = "The date of the document. A sequence with a format requires it.";
+}
+
+[Description("The IDs from first to last, one step apart.")]
+internal sealed record NextResponse(
+    string Name,
+    long First,
+    long Last,
+    [property: Description("With a format: the first number as it is printed.")] string? Text = null,
+    [property: Description("With a format: all numbers, if there are several.")] string[]? Texts = null,
+    [property: Description("With a format: the date that the document must have.")] string? Date = null,
+    [property: Description("With a key: when the key expires, in UTC.")] string? KeyExpires = null
+)
+{
+    public static NextResponse From(string name, NextReply reply)
+    {
+        string[] texts = reply.Text.Length == 0 ? [] : reply.Text.Split('\n');
+        return new(
+            name,
+            reply.First,
+            reply.Last,
+            texts.FirstOrDefault(),
+            texts.Length > 1 ? texts : null,
+            RestJson.NullIfEmpty(reply.Date),
+            RestJson.FormatTimeOrNull(reply.KeyExpiresMs)
+        );
+    }
+}
+
+[Description("The settings of a new sequence. With a format, it issues document numbers and keeps a register.")]
+internal sealed record CreateSequenceBody(
+    [property: IntegerRange(0)] long Start = 1,
+    [property: IntegerRange(1, StateMachine.SequenceRules.MaxStep)] long Step = 1,
+    [property: IntegerRange(
+        StateMachine.IdempotencyKeyRules.MinRetentionMs,
+        StateMachine.IdempotencyKeyRules.MaxRetentionMs
+    )]
+        long? KeyRetentionMs = null,
+    [property: Description("How numbers are printed, such as INV-{yyyy}-{id:00000}.")] string? Format = null,
+    [property: NotEmpty, Description("When numbers restart: year, month or day.")] string? Period = null,
+    [property: NotEmpty, Description("The first day of the year, such as 07-01.")] string? YearBegins = null,
+    [property: Description("Whether dates must not decrease within a period.")] bool Chronological = false,
+    [property: Description("The first ID of individual periods.")] Dictionary<string, long>? Starts = null
+)
+{
+    public CreateRequest ToSequenceRequest(string name, SessionRequest? session) =>
+        Period is null && YearBegins is null && !Chronological && Starts is null
+            ? new()
+            {
+                Name = name,
+                Start = Start,
+                Step = Step,
+                KeyRetentionMs = KeyRetentionMs ?? 0,
+                Session = session,
+            }
+            : throw BindingException.Invalid(
+                "The fields period, yearBegins, chronological and starts need a format, such as INV-{yyyy}-{id:00000}."
+            );
+
+    public CreateRegisterRequest ToRegisterRequest(string name, SessionRequest? session) =>
+        Step == 1
+            ? new()
+            {
+                Name = name,
+                Format = Format,
+                Period = Period ?? "",
+                YearStart = YearBegins ?? "",
+                Chronological = Chronological,
+                Start = Start,
+                KeyRetentionMs = KeyRetentionMs ?? 0,
+                PeriodStartIds = { Starts ?? [] },
+                Session = session,
+            }
+            : throw BindingException.Invalid("Numbers with a format always increase by 1, so leave out step.");
+}
+
+[Description("A change to a sequence. It has exactly one of the fields.")]
+internal sealed record UpdateSequenceBody(
+    [property: IntegerRange(
+        StateMachine.IdempotencyKeyRules.MinRetentionMs,
+        StateMachine.IdempotencyKeyRules.MaxRetentionMs
+    )]
+        long? KeyRetentionMs = null,
+    string? Format = null
+);
+
+[Description("A sequence. The fields from format to periods are present if it has a format, except in lists.")]
+internal sealed record SequenceResponse(
+    string Name,
+    [property: Description("The last ID that was issued, or one step before the start.")] long Last,
+    long Step,
+    long KeyRetentionMs,
+    string? Format = null,
+    [property: WrittenWith("format")] string? Period = null,
+    string? YearBegins = null,
+    bool? Chronological = null,
+    IEnumerable<FormatResponse>? Formats = null,
+    IEnumerable<PeriodResponse>? Periods = null,
+    [property: Description("After creation: the next ID of the removed sequence that had this name.")]
+        long? RemovedNext = null
+)
+{
+    public static SequenceResponse From(Sequence sequence)
+    {
+        var register = sequence.Register;
+        return new(
+            sequence.Name,
+            sequence.Last,
+            sequence.Step,
+            sequence.KeyRetentionMs,
+            register?.Formats[^1].Format,
+            RestJson.NullIfEmpty(register?.Period ?? ""),
+            register?.YearStart,
+            register?.Chronological,
+            register?.Formats.Select(format => new FormatResponse(
+                RestJson.NullIfEmpty(format.FromPeriod),
+                format.Format
+            )),
+            register?.Periods.Select(PeriodResponse.From)
+        );
+    }
+}
+
+[Description("A format, and the first period to which it applies. That is null for the original format.")]
+internal sealed record FormatResponse(string? From, string Format);
+
+[Description("A period of a register.")]
+internal sealed record PeriodResponse(
+    string Period,
+    long Start,
+    long Last,
+    string? LastText,
+    [property: Description("The first ID that is not archived.")] long KeptFrom,
+    long Voids,
+    [property: Description("When the period was closed, in UTC.")] string? Closed
+)
+{
+    public static PeriodResponse From(RegisterPeriod period) =>
+        new(
+            period.Name,
+            period.Start,
+            period.Last,
+            RestJson.NullIfEmpty(period.LastText),
+            period.FirstRetained,
+            period.VoidedCount,
+            RestJson.FormatTimeOrNull(period.ClosedMs)
+        );
+}
+
+[Description("Sequences in ordinal order of their names.")]
+internal sealed record SequenceListResponse(IEnumerable<SequenceResponse> Sequences);
+
+[Description("The IDs of an idempotency key. Text, date and void are present if the sequence has a format.")]
+internal sealed record KeyResponse(
+    string Name,
+    string Key,
+    long First,
+    long Last,
+    [property: JsonPropertyOrder(1)] string KeyExpires,
+    string? Text = null,
+    string? Date = null,
+    bool? Void = null
+)
+{
+    public static KeyResponse From(string name, string key, DescribeKeyReply reply)
+    {
+        var ids = NextResponse.From(name, reply.Ids);
+        return new(
+            name,
+            key,
+            ids.First,
+            ids.Last,
+            UnixTime.ToIsoString(reply.Ids.KeyExpiresMs),
+            ids.Text,
+            ids.Date,
+            ids.Text is null ? null : reply.Voided
+        );
+    }
+}
+
+[JsonSerializable(typeof(NextBody))]
+[JsonSerializable(typeof(NextResponse))]
+[JsonSerializable(typeof(CreateSequenceBody))]
+[JsonSerializable(typeof(UpdateSequenceBody))]
+[JsonSerializable(typeof(SequenceListResponse))]
+[JsonSerializable(typeof(KeyResponse))]
+internal sealed partial class SequenceJsonContext : JsonSerializerContext;

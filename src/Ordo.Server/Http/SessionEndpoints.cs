@@ -1,79 +1,50 @@
-using System.Globalization;
+using System.ComponentModel;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Server.Access;
-using Ordo.Server.Http.OpenApi;
-using Ordo.StateMachine;
+using Ordo.Client;
+using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>
-/// <c>POST /v1/sessions</c> opens a session, <c>DELETE /v1/sessions/{id}</c> closes it (INVARIANTS 13).
-/// </summary>
-internal sealed class SessionEndpoints(HttpFrontEnd frontEnd)
+/// <summary>The routes that open and close client sessions.</summary>
+internal static class SessionEndpoints
 {
-    public void Map(IEndpointRouteBuilder routes)
+    public static void Map(IEndpointRouteBuilder routes)
     {
         routes
             .MapPost("/v1/sessions", OpenAsync)
-            .RequirePermission(Permission.None)
-            .WithApiDocsAndValidation(
-                OpenAsync,
-                "sessions",
-                "openSession",
-                "Opens a session, whose numbered requests are executed once each. It ends after 24 hours without a request.",
-                ApiDocs.DescribeResponse(201, "The session.", OpenApiSchemas.OpenSessionResponse),
-                ApiDocs.ProblemResponses(400, 413, 415, 503, 504)
+            .Calls(SessionOperations.OpenSession)
+            .Produces<SessionResponse>(StatusCodes.Status201Created)
+            .WithName("openSession")
+            .WithSummary("Open a client session")
+            .WithDescription(
+                "A session executes each numbered request once. It ends after 24 hours without a request."
             );
         routes
             .MapDelete("/v1/sessions/{id}", CloseAsync)
-            .RequirePermission(Permission.None)
-            .WithApiDocsAndValidation(
-                CloseAsync,
-                "sessions",
-                "closeSession",
-                "Closes a session and forgets its answers.",
-                ApiDocs.PathParameter("id", OpenApiSchemas.PositiveInteger, "The session."),
-                ApiDocs.DescribeResponse(204, "It was closed."),
-                ApiDocs.ProblemResponses(400, 404, 413, 415, 503, 504)
-            );
+            .Calls(SessionOperations.CloseSession)
+            .WithMetadata(ErrorTable.Get(OrdoErrorCode.SessionNotFound, ErrorVariant.ClosingSession))
+            .WithName("closeSession")
+            .WithSummary("Close a client session and discard its responses");
     }
 
-    private async Task OpenAsync(HttpContext context)
-    {
-        if (await RequestBody.ValidateEmptyAsync(context.Request, frontEnd.MaxRequestBodyBytes) is { } rejection)
+    private static async Task<IResult> OpenAsync(RestCall call) =>
+        await call.RunAsync(SessionOperations.OpenSession, new(), reply =>
         {
-            rejection.Write(context.Response);
-        }
-        else if (
-            await frontEnd.SubmitOrWriteProblemAsync(context, new OpenSessionCommand(), session: null) is { } result
-        )
-        {
-            context.Response.StatusCode = StatusCodes.Status201Created;
-            context.Response.Headers.Location = $"/v1/sessions/{result.SessionId}";
-            JsonResponse.Write(context.Response, writer => writer.WriteNumber("session", result.SessionId));
-        }
-    }
+            call.ReportCreated($"/v1/sessions/{reply.SessionId}");
+            return new SessionResponse(reply.SessionId);
+        });
 
-    private async Task CloseAsync(HttpContext context)
-    {
-        var text = (string)context.Request.RouteValues["id"]!;
-        if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id) || id == 0)
-        {
-            HttpProblem
-                .Invalid($"The session is {ClientInputText.QuoteAndTruncate(text)}; allowed: a whole number from 1 on.")
-                .Write(context.Response);
-        }
-        else if (await RequestBody.ValidateEmptyAsync(context.Request, frontEnd.MaxRequestBodyBytes) is { } rejection)
-        {
-            rejection.Write(context.Response);
-        }
-        else if (
-            await frontEnd.SubmitOrWriteProblemAsync(context, new CloseSessionCommand(id), session: null) is not null
-        )
-        {
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-        }
-    }
+    private static Task<NoContentResult> CloseAsync(
+        [IntegerRange(1), Description("The session.")] long id,
+        RestCall call
+    ) => call.RunAsync(SessionOperations.CloseSession, new() { SessionId = (ulong)id });
 }
+
+[Description("The ID of a new client session.")]
+internal sealed record SessionResponse(ulong Session);
+
+[JsonSerializable(typeof(SessionResponse))]
+internal sealed partial class SessionJsonContext : JsonSerializerContext;

@@ -1,301 +1,241 @@
+using System.ComponentModel;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
-using Ordo.Server.Access;
-using Ordo.Server.Http.OpenApi;
-using Ordo.StateMachine;
+using Microsoft.OpenApi;
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
 
 namespace Ordo.Server.Http;
 
-/// <summary>
-/// <c>/v1/topics</c> and <c>/v1/topics/{name}</c>: list, show, create, change and remove topics, and move their
-/// readers.
-/// </summary>
-internal sealed class TopicEndpoints(HttpFrontEnd frontEnd)
+/// <summary>The routes that manage topics and their consumers.</summary>
+internal static class TopicEndpoints
 {
-    public void Map(IEndpointRouteBuilder routes)
+    public static void Map(IEndpointRouteBuilder routes)
     {
-        var list = new PagedListEndpoint<TopicDescription>(
-            frontEnd,
-            "topic",
-            static (state, after, limit) => state.Topics.List(after, limit),
-            static topic => topic.Name,
-            WriteProperties
-        );
-        var name = ApiDocs.PathParameter("name", OpenApiSchemas.ResourceName, "The topic.");
         routes
-            .MapGet("/v1/topics", list.HandleAsync)
-            .WithApiDocsAndValidation(
-                list.HandleAsync,
-                "topics",
-                "listTopics",
-                "The topics in ordinal order of their names.",
-                ApiDocs.QueryParameter("after", OpenApiSchemas.AnyString, "Only names behind this one."),
-                ApiDocs.QueryParameter(
-                    "limit",
-                    OpenApiSchemas.PositiveInteger,
-                    "At most so many; all when it is not given."
-                ),
-                ApiDocs.ReadLevelParameter(),
-                ApiDocs.DescribeResponse(
-                    200,
-                    "The topics. A long list is read while it is sent, as that of sequences is.",
-                    OpenApiSchemas.TopicList
-                ),
-                ApiDocs.ProblemResponses(400, 503)
-            );
+            .MapGet("/v1/topics", ListAsync)
+            .Calls(TopicOperations.List)
+            .Produces<TopicListResponse>()
+            .WithName("listTopics")
+            .WithSummary("List the topics in ordinal order of their names")
+            .WithDescription("A long list is read while it is sent, so it is not a snapshot.");
         routes
             .MapGet("/v1/topics/{name}", GetAsync)
-            .WithApiDocsAndValidation(
-                GetAsync,
-                "topics",
-                "getTopic",
-                "One topic.",
-                name,
-                ApiDocs.ReadLevelParameter(),
-                ApiDocs.DescribeResponse(
-                    200,
-                    "The topic; first is one behind last when no message is kept.",
-                    OpenApiSchemas.Topic
-                ),
-                ApiDocs.ProblemResponses(400, 404, 503)
-            );
-        MapCreateUpdateRemoveEndpoints(routes, name);
-        MapConsumerEndpoints(routes, name);
-    }
-
-    private void MapCreateUpdateRemoveEndpoints(
-        IEndpointRouteBuilder routes,
-        Action<Microsoft.OpenApi.OpenApiOperation> name
-    )
-    {
+            .Calls(TopicOperations.Get)
+            .WithName("getTopic")
+            .WithSummary("Describe a topic");
         routes
             .MapPut("/v1/topics/{name}", CreateAsync)
-            .RequirePermission(Permission.Write)
-            .WithApiDocsAndValidation(
-                CreateAsync,
-                "topics",
-                "createTopic",
-                "Creates a topic. The first message does so too, without limits.",
-                name,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeRequestBody(OpenApiSchemas.TopicRetentionRequest),
-                ApiDocs.DescribeResponse(201, "It was created.", OpenApiSchemas.Topic),
-                ApiDocs.DescribeResponse(200, "It was there, just as asked for.", OpenApiSchemas.Topic),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
+            .Calls(TopicOperations.Set)
+            .Produces<TopicResponse>(StatusCodes.Status201Created)
+            .WithName("createTopic")
+            .WithSummary("Create a topic")
+            .WithDescription("Returns status 200 if the topic already exists with this retention.");
         routes
-            .MapPatch("/v1/topics/{name}", UpdateRetentionAsync)
-            .WithApiDocsAndValidation(
-                UpdateRetentionAsync,
-                "topics",
-                "updateTopic",
-                "Gives a topic other limits, which may let messages go at once. What is left out stays as it is.",
-                name,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeRequestBody(OpenApiSchemas.TopicRetentionRequest),
-                ApiDocs.DescribeResponse(200, "The topic as it is now.", OpenApiSchemas.Topic),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
+            .MapPatch("/v1/topics/{name}", UpdateAsync)
+            .Calls(TopicOperations.UpdateRetention)
+            .WithName("updateTopic")
+            .WithSummary("Change the retention of a topic")
+            .WithDescription("Omitted fields keep their values. Messages may be trimmed immediately.");
         routes
             .MapDelete("/v1/topics/{name}", RemoveAsync)
-            .WithApiDocsAndValidation(
-                RemoveAsync,
-                "topics",
-                "removeTopic",
-                "Removes a topic with its messages, readers and checkpoints.",
-                name,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeResponse(204, "It was removed."),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
-    }
-
-    private void MapConsumerEndpoints(IEndpointRouteBuilder routes, Action<Microsoft.OpenApi.OpenApiOperation> name)
-    {
-        var consumer = ApiDocs.PathParameter("reader", OpenApiSchemas.ResourceName, "The reader.");
+            .Calls(TopicOperations.Remove)
+            .WithName("removeTopic")
+            .WithSummary("Remove a topic with its messages, consumers and checkpoints");
         routes
             .MapPut("/v1/topics/{name}/readers/{reader}", SetConsumerOffsetAsync)
-            .RequirePermission(Permission.Read)
-            .WithApiDocsAndValidation(
-                SetConsumerOffsetAsync,
-                "topics",
-                "setConsumerOffset",
-                "Moves a reader, also back: it goes on with the message of this offset.",
-                name,
-                consumer,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeRequestBody(OpenApiSchemas.SetConsumerOffsetRequest),
-                ApiDocs.DescribeResponse(204, "It was moved."),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
+            .Calls(TopicOperations.SetConsumerOffset)
+            .WithName("setConsumerOffset")
+            .WithSummary("Move a consumer forward or backward");
         routes
             .MapDelete("/v1/topics/{name}/readers/{reader}", RemoveConsumerAsync)
-            .RequirePermission(Permission.Read)
-            .WithApiDocsAndValidation(
-                RemoveConsumerAsync,
-                "topics",
-                "removeConsumer",
-                "Forgets a reader and its place.",
-                name,
-                consumer,
-                ApiDocs.SessionHeaderParameters(),
-                ApiDocs.DescribeResponse(204, "It was forgotten."),
-                ApiDocs.ProblemResponses(400, 404, 409, 413, 415, 503, 504)
-            );
+            .Calls(TopicOperations.SetConsumerOffset)
+            .WithName("removeConsumer")
+            .WithSummary("Remove a consumer and its offset");
     }
 
-    /// <summary>The name in the path; false when it cannot be one, and then the problem is written.</summary>
-    internal static bool TryGetRouteNameOrWriteProblem(HttpContext context, out string name) =>
-        SequenceEndpoints.TryGetRouteNameOrWriteProblem(context, out name, "topic");
-
-    private async Task GetAsync(HttpContext context)
-    {
-        if (
-            TryGetRouteNameOrWriteProblem(context, out var name)
-            && await frontEnd.ReadStateOrWriteProblemAsync(context, state => new TopicLookupResult(
-                state.Topics.Find(name)
-            ))
-                is { } found
-        )
-        {
-            WriteResponse(context.Response, name, found);
-        }
-    }
-
-    private async Task CreateAsync(HttpContext context)
-    {
-        if (
-            TryGetRouteNameOrWriteProblem(context, out var name)
-            && await frontEnd.SubmitOrWriteProblemAsync<SetTopicCommand>(
-                context,
-                name,
-                TopicBodyParser.TryReadCreateBody
-            )
-                is { } result
-        )
-        {
-            context.Response.StatusCode = result.AlreadyExisted
-                ? StatusCodes.Status200OK
-                : StatusCodes.Status201Created;
-            context.Response.Headers.Location = $"/v1/topics/{name}";
-            await WriteCurrentTopicAsync(context, name);
-        }
-    }
-
-    private async Task UpdateRetentionAsync(HttpContext context)
-    {
-        if (
-            !TryGetRouteNameOrWriteProblem(context, out var name)
-            || await frontEnd.ReadStateOrWriteProblemAsync(context, state => new TopicLookupResult(
-                state.Topics.Find(name)
-            ))
-                is not { } found
-        )
-        {
-            return;
-        }
-
-        if (found.Topic is not { } topic)
-        {
-            CommandProblemFactory.UnknownTopic(name).Write(context.Response);
-        }
-        else if (
-            await frontEnd.SubmitOrWriteProblemAsync(context, name, TopicBodyParser.CreateUpdateParser(topic.Retention))
-            is not null
-        )
-        {
-            await WriteCurrentTopicAsync(context, name);
-        }
-    }
-
-    private async Task RemoveAsync(HttpContext context)
-    {
-        if (TryGetRouteNameOrWriteProblem(context, out var name))
-        {
-            await frontEnd.SubmitAndRespondNoContentAsync(context, new RemoveTopicCommand(name));
-        }
-    }
-
-    private async Task SetConsumerOffsetAsync(HttpContext context)
-    {
-        if (
-            TryGetRouteNameOrWriteProblem(context, out var name)
-            && await frontEnd.SubmitOrWriteProblemAsync(
-                context,
-                name,
-                TopicBodyParser.CreateConsumerOffsetParser(GetConsumerName(context))
-            )
-                is not null
-        )
-        {
-            context.Response.StatusCode = StatusCodes.Status204NoContent;
-        }
-    }
-
-    private Task RemoveConsumerAsync(HttpContext context) =>
-        frontEnd.SubmitAndRespondNoContentAsync(
-            context,
-            new SetConsumerOffsetCommand(
-                (string)context.Request.RouteValues["name"]!,
-                GetConsumerName(context),
-                NextOffset: 0
-            )
+    private static Task ListAsync(
+        [Description("Lists only the names after this one.")] string? after,
+        [IntegerRange(1), Description("The maximum number of topics. The default is all.")] long? limit,
+        RestCall call
+    ) =>
+        call.SendJsonListAsync(
+            "topics",
+            call.ListPagesAsync(TopicOperations.List, after, limit, reply => reply.Topics, topic => topic.Name),
+            page => page.Select(TopicResponse.From)
         );
 
-    private static string GetConsumerName(HttpContext context) => (string)context.Request.RouteValues["reader"]!;
+    private static Task<JsonResult<TopicResponse>> GetAsync(string name, RestCall call) =>
+        call.RunAsync(TopicOperations.Get, new() { Name = name, Level = call.ReadLevel }, TopicResponse.From);
 
-    /// <summary>
-    /// Answers a change with the topic as it stands now; when that cannot be read any more, the answer is cut off.
-    /// </summary>
-    private async Task WriteCurrentTopicAsync(HttpContext context, string name)
+    private static Task<JsonResult<TopicResponse>> CreateAsync(
+        string name,
+        JsonBody<RetentionBody> body,
+        SessionHeaders session,
+        RestCall call
+    )
     {
-        if (
-            await frontEnd.ReadLocalStateOrAbortAsync(context, state => new TopicLookupResult(
-                state.Topics.Find(name)
-            )) is
-            { } found
-        )
+        var request = new SetTopicRequest
         {
-            WriteResponse(context.Response, name, found);
-        }
+            Name = name,
+            Retention = body.Value.ToRetention(),
+            Session = session.Request,
+        };
+        return call.RunAsync(TopicOperations.Set, request, topic =>
+        {
+            call.ReportCreated($"/v1/topics/{name}", topic.Existed);
+            return TopicResponse.From(topic);
+        });
     }
 
-    private static void WriteResponse(HttpResponse response, string name, TopicLookupResult found)
+    private static Task<JsonResult<TopicResponse>> UpdateAsync(
+        string name,
+        JsonBody<RetentionBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) => call.RunAsync(TopicOperations.UpdateRetention, body.Value.ToUpdate(name, session.Request), TopicResponse.From);
+
+    private static Task<NoContentResult> RemoveAsync(string name, SessionHeaders session, RestCall call) =>
+        call.RunAsync(TopicOperations.Remove, new() { Name = name, Session = session.Request });
+
+    private static Task<NoContentResult> SetConsumerOffsetAsync(
+        string name,
+        [Description("The consumer.")] string reader,
+        JsonBody<ConsumerOffsetBody> body,
+        SessionHeaders session,
+        RestCall call
+    )
     {
-        if (found.Topic is { } topic)
-        {
-            JsonResponse.Write(response, writer => WriteProperties(writer, topic));
-        }
-        else
-        {
-            CommandProblemFactory.UnknownTopic(name).Write(response);
-        }
+        var next = body.Value.Next;
+        var cursor =
+            next.ValueKind == JsonValueKind.String
+                ? Cursor.Parse("next", next.ToString())
+                : Cursor.ParseCursorOrOffset("next", next.ToString());
+        return call.RunAsync(
+            TopicOperations.SetConsumerOffset,
+            new()
+            {
+                Topic = name,
+                Consumer = reader,
+                Next = cursor.Next,
+                TopicId = cursor.TopicId,
+                AllowRewind = true,
+                Session = session.Request,
+            }
+        );
     }
 
-    private static void WriteProperties(Utf8JsonWriter writer, TopicDescription topic)
-    {
-        writer.WriteString("name", topic.Name);
-        writer.WriteNumber("id", topic.Id);
-        writer.WriteNumber("first", topic.FirstRetainedOffset);
-        writer.WriteNumber("last", topic.LastOffset);
-        writer.WriteNumber("bytes", topic.SizeBytes);
-        writer.WriteStartObject("limits");
-        writer.WriteNumber("maxMessages", topic.Retention.MaxMessages);
-        writer.WriteNumber("maxBytes", topic.Retention.MaxBytes);
-        writer.WriteNumber("maxAgeMs", topic.Retention.MaxAgeMs);
-        writer.WriteBoolean("onlyCovered", topic.Retention.RequireCheckpoint);
-        writer.WriteEndObject();
-        writer.WriteNumber("checkpoint", topic.CheckpointOffset);
-        writer.WriteStartObject("readers");
-        foreach (var (consumer, next) in topic.NextOffsetByConsumer)
-        {
-            writer.WriteNumber(consumer, next);
-        }
-
-        writer.WriteEndObject();
-    }
-
-    private sealed record TopicLookupResult(TopicDescription? Topic);
+    private static Task<NoContentResult> RemoveConsumerAsync(
+        string name,
+        [Description("The consumer.")] string reader,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            TopicOperations.SetConsumerOffset,
+            new()
+            {
+                Topic = name,
+                Consumer = reader,
+                Next = 0,
+                Session = session.Request,
+            }
+        );
 }
+
+[Description("When the oldest messages of a topic are trimmed. A limit of 0 means no limit.")]
+internal sealed record RetentionBody(
+    [property: IntegerRange(0)] long? MaxMessages = null,
+    [property: IntegerRange(0)] long? MaxBytes = null,
+    [property: IntegerRange(0)] long? MaxAgeMs = null,
+    [property: Description("Whether to trim only the messages that a checkpoint covers.")] bool? OnlyCovered = null
+)
+{
+    public TopicRetention ToRetention() =>
+        new()
+        {
+            MaxMessages = MaxMessages ?? 0,
+            MaxBytes = MaxBytes ?? 0,
+            MaxAgeMs = MaxAgeMs ?? 0,
+            RequireCheckpoint = OnlyCovered ?? false,
+        };
+
+    public UpdateRetentionRequest ToUpdate(string name, SessionRequest? session)
+    {
+        var request = new UpdateRetentionRequest { Name = name, Session = session };
+        if (MaxMessages is { } maxMessages)
+        {
+            request.MaxMessages = maxMessages;
+        }
+
+        if (MaxBytes is { } maxBytes)
+        {
+            request.MaxBytes = maxBytes;
+        }
+
+        if (MaxAgeMs is { } maxAgeMs)
+        {
+            request.MaxAgeMs = maxAgeMs;
+        }
+
+        if (OnlyCovered is { } onlyCovered)
+        {
+            request.RequireCheckpoint = onlyCovered;
+        }
+
+        return request;
+    }
+}
+
+[Description("The position of the next message that a consumer reads.")]
+internal sealed record ConsumerOffsetBody(
+    [property: Union(JsonSchemaType.String | JsonSchemaType.Integer, Cursor.CursorOrOffset)] JsonElement Next
+);
+
+[Description("A topic.")]
+internal sealed record TopicResponse(
+    string Name,
+    [property: Description("Changes when the topic is recreated or restored.")] ulong Id,
+    [property: Description("The oldest retained offset. It is last + 1 if no message is retained.")] long First,
+    long Last,
+    long Bytes,
+    RetentionResponse Limits,
+    [property: Description("The offset of the newest checkpoint, or 0.")] long Checkpoint,
+    [property: Description("The next offset of each consumer.")] IDictionary<string, long> Readers
+)
+{
+    public static TopicResponse From(Topic topic)
+    {
+        var retention = topic.Retention;
+        var limits = new RetentionResponse(
+            retention.MaxMessages,
+            retention.MaxBytes,
+            retention.MaxAgeMs,
+            retention.RequireCheckpoint
+        );
+        return new(
+            topic.Name,
+            topic.Id,
+            topic.First,
+            topic.Last,
+            topic.Bytes,
+            limits,
+            topic.Checkpoint,
+            topic.Consumers
+        );
+    }
+}
+
+[Description("The retention of a topic. A limit of 0 means no limit.")]
+internal sealed record RetentionResponse(long MaxMessages, long MaxBytes, long MaxAgeMs, bool OnlyCovered);
+
+[Description("Topics in ordinal order of their names.")]
+internal sealed record TopicListResponse(IEnumerable<TopicResponse> Topics);
+
+[JsonSerializable(typeof(RetentionBody))]
+[JsonSerializable(typeof(ConsumerOffsetBody))]
+[JsonSerializable(typeof(TopicListResponse))]
+internal sealed partial class TopicJsonContext : JsonSerializerContext;

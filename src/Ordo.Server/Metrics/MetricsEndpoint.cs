@@ -3,8 +3,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Ordo.Server.Access;
-using Ordo.Server.Http.OpenApi;
-using Ordo.StateMachine;
 
 namespace Ordo.Server.Metrics;
 
@@ -18,15 +16,12 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
         var exporter = routes.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
         var endpoint = new MetricsEndpoint(exporter);
         routes
-            .MapGet("/metrics", endpoint.HandleAsync)
-            .RequirePermission(Permission.None)
-            .WithApiDocsAndValidation(
-                endpoint.HandleAsync,
-                "metrics",
-                "getMetrics",
-                "What the member counts, for Prometheus.",
-                ApiDocs.DescribeResponse(200, "The figures.", "text/plain", OpenApiSchemas.AnyString)
-            );
+            .MapGet("/metrics", (HttpRequest request) => endpoint.HandleAsync(request.HttpContext))
+            .RequireAnyUser()
+            .Produces<string>(contentType: "text/plain")
+            .WithTags("metrics")
+            .WithName("getMetrics")
+            .WithSummary("Get the member's metrics in the Prometheus format");
     }
 
     /// <remarks>The exporter writes <c>name{} 1</c> where there is no label. Prometheus takes that for <c>name 1</c>,

@@ -1,46 +1,48 @@
+using System.ComponentModel.DataAnnotations;
 using System.Text.Json;
-using Microsoft.Extensions.Configuration;
 using Ordo.Server.Backends.Etcd;
 
 namespace Ordo.Server.Options;
 
-/// <summary>One member of a cluster, as <c>ordo.json</c> names it.</summary>
-/// <param name="Id">Its number, 1 to 255.</param>
-/// <param name="Address">The host name or IP address where the others and clients reach it.</param>
-/// <param name="ApiPort">The port of REST, pages and metrics.</param>
-/// <param name="PeerPort">The port where the other members connect.</param>
-/// <param name="Data">The directory of its data; a relative one stands beside <c>ordo.json</c>.</param>
-public sealed record ClusterFileMember(int Id, string Address, int ApiPort, int PeerPort, string Data);
+/// <summary>An entry in the member list of a cluster.</summary>
+/// <param name="Id">The member's ID, from 1 to 255.</param>
+/// <param name="Address">The host name or IP address at which clients and other members reach it.</param>
+/// <param name="ApiPort">The port for REST, gRPC and metrics. For an embedded member, 0 means none.</param>
+/// <param name="PeerPort">The port for other members. For an embedded member without peers, 0 means none.</param>
+/// <param name="Data">
+/// The data directory. A relative path starts at the directory of <c>ordo.json</c>, or at the content root if the
+/// member is embedded.
+/// </param>
+public sealed record ClusterFileMember(
+    [property: Setting("id"), Range(1, ClusterFile.MaxMembers, ErrorMessage = "a number from {1} to {2}")] int Id,
+    [property: Setting("address"), Required(ErrorMessage = "a host name or an IP address")] string Address,
+    [property: Setting("apiPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")] int ApiPort,
+    [property: Setting("peerPort"), Range(0, 65_535, ErrorMessage = "a port from 1 to {2}")] int PeerPort,
+    [property: Setting("data"), Required(ErrorMessage = "a directory")] string Data
+);
 
-/// <summary>The members of a cluster and where they are: the section <c>cluster</c> of an <c>ordo.json</c>.</summary>
-/// <remarks><c>ordo up</c> creates it, every <c>ordo serve</c> reads it.</remarks>
-internal sealed class ClusterFile
+/// <summary>The member list in an <c>ordo.json</c>. <c>ordo up</c> creates it and <c>ordo serve</c> reads it.</summary>
+internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
 {
-    /// <summary>The name of the file below a cluster's data directory.</summary>
+    /// <summary>The name of the file in a cluster's data directory.</summary>
     public const string FileName = "ordo.json";
 
-    /// <summary>
-    /// The port from which member i has the ten ports base + 10·i … base + 10·i + 9, unless told otherwise.
-    /// </summary>
+    /// <summary>The default base port. Member i owns the ten ports that start at base + 10 × i.</summary>
     public const int DefaultBasePort = 7400;
 
-    /// <summary>The most members: their number is one byte of the log.</summary>
+    /// <summary>The maximum number of members. The log stores a member ID in one byte.</summary>
     public const int MaxMembers = 255;
 
-    internal const string MembersSettingKey = "cluster:members";
-
     private const int PortRangeSizePerMember = 10;
-    private const int PeerPortOffset = 2; // + 1 is kept for the ZooKeeper face.
+    private const int PeerPortOffset = 2; // Offset 1 is reserved for the ZooKeeper protocol.
     private const int MaxPort = 65_535;
-    private static readonly string[] MemberSettingKeys = ["id", "address", "apiPort", "peerPort", "data"];
 
-    private ClusterFile(IReadOnlyList<ClusterFileMember> members) => Members = members;
-
-    /// <summary>The members, by number.</summary>
-    public IReadOnlyList<ClusterFileMember> Members { get; }
+    /// <summary>The members, ordered by ID.</summary>
+    public IReadOnlyList<ClusterFileMember> Members { get; } = [.. members.OrderBy(member => member.Id)];
 
     /// <summary>
-    /// A new cluster; member i has the API port <paramref name="basePort"/> + 10·i, and the peer port two above it.
+    /// Creates a member list. Member i gets the API port <paramref name="basePort"/> + 10 × i. Its peer port is two
+    /// higher.
     /// </summary>
     /// <exception cref="ConfigurationException">
     /// There are too few or too many members, or the ports do not fit below 65536.
@@ -60,7 +62,7 @@ internal sealed class ClusterFile
             );
         }
 
-        return new ClusterFile([.. Enumerable.Range(1, memberCount).Select(CreateMember)]);
+        return new ClusterFile(Enumerable.Range(1, memberCount).Select(CreateMember));
 
         ClusterFileMember CreateMember(int id) =>
             new(
@@ -72,17 +74,18 @@ internal sealed class ClusterFile
             );
     }
 
-    /// <summary>Reads and checks the members of a file.</summary>
+    /// <summary>Reads and validates the member list of a file.</summary>
     /// <exception cref="ConfigurationException">
-    /// The file is missing or no JSON, or a member's value is not allowed.
+    /// The file is missing or is not JSON, or a value is not allowed.
     /// </exception>
     public static ClusterFile Load(string path) => ServerConfiguration.ReadFileWithoutOverrides(path).ClusterFile;
 
-    /// <summary>Writes the file whole: a crash leaves either the old one or this one.</summary>
-    /// <remarks>On return its bytes are on the disk; its name is when the caller has flushed the directory.</remarks>
+    /// <summary>Writes the file atomically. A crash leaves either the old file or the new one.</summary>
+    /// <remarks>The contents are flushed. To make the rename durable, the caller must flush the directory.</remarks>
     /// <exception cref="IOException">The directory does not exist or cannot be written.</exception>
     /// <param name="etcdServers">The servers of the etcd that orders; null when the members do that.</param>
-    public void Save(string path, string? etcdServers = null)
+    /// <param name="etcdPrefix">The key prefix in that etcd, or null for the default.</param>
+    public void Save(string path, string? etcdServers = null, string? etcdPrefix = null)
     {
         var tempPath = path + ".new";
         using (var file = File.Create(tempPath))
@@ -94,7 +97,7 @@ internal sealed class ClusterFile
                 {
                     cluster = new { name = Guid.NewGuid(), members = Members },
                     backend = "etcd",
-                    etcd = new { servers = etcdServers, prefix = new EtcdBackendOptions([]).KeyPrefix },
+                    etcd = new { servers = etcdServers, prefix = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix },
                 }; // The name makes its id.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
@@ -105,113 +108,13 @@ internal sealed class ClusterFile
         File.Move(tempPath, path, overwrite: true);
     }
 
-    /// <summary>The directory of one member's data, made absolute as seen from the file.</summary>
+    /// <summary>Returns a member's data directory, resolved against the directory of the file.</summary>
     public static string GetDataDirectory(string path, ClusterFileMember member) =>
         Path.GetFullPath(member.Data, Path.GetDirectoryName(Path.GetFullPath(path))!);
 
-    /// <summary>Whether a key of the configuration is the list, or a value of one of its members.</summary>
-    internal static bool IsMemberSettingKey(string key) =>
-        key.Equals(MembersSettingKey, StringComparison.OrdinalIgnoreCase)
-        || (
-            key.StartsWith(MembersSettingKey + ":", StringComparison.OrdinalIgnoreCase)
-            && key.Split(':') is [_, _, _, var value]
-            && MemberSettingKeys.Contains(value, StringComparer.OrdinalIgnoreCase)
-        );
+    /// <summary>Returns the peer port of an embedded member whose entry has none.</summary>
+    public static int GetDefaultPeerPort(int id) => DefaultBasePort + (PortRangeSizePerMember * id) + PeerPortOffset;
 
-    /// <summary>The peer port of a member that is given none.</summary>
-    internal static int GetDefaultPeerPort(int id) => DefaultBasePort + (PortRangeSizePerMember * id) + PeerPortOffset;
-
-    internal static ClusterFile From(IConfiguration values, SettingErrorFactory createError) =>
-        From(
-            [
-                .. values
-                    .GetSection(MembersSettingKey)
-                    .GetChildren()
-                    .Select(member => new UnparsedMember($"{MembersSettingKey}:{member.Key}", key => member[key])),
-            ],
-            embedded: false,
-            createError
-        );
-
-    internal static ClusterFile From(
-        IReadOnlyList<UnparsedMember> members,
-        bool embedded,
-        SettingErrorFactory createError
-    )
-    {
-        // A member inside a program may have no API port, and one that is alone needs no port at all: 0 stands for
-        // none.
-        var minPorts = (Api: embedded ? 0 : 1, Peer: embedded && members.Count == 1 ? 0 : 1);
-        var entries = members
-            .Select(member => ParseMember(member, minPorts, createError))
-            .OrderBy(member => member.Id)
-            .ToList();
-        if (entries.Count is < 1 or > MaxMembers)
-        {
-            throw createError(
-                MembersSettingKey,
-                entries.Count == 0 ? null : $"a list of {entries.Count}",
-                $"1 to {MaxMembers} members, each with id, address, apiPort, peerPort and data"
-            );
-        }
-
-        if (entries.GroupBy(member => member.Id).FirstOrDefault(group => group.Count() > 1) is { } duplicateId)
-        {
-            throw createError(MembersSettingKey, $"a list with id {duplicateId.Key} twice", "each id once");
-        }
-
-        var ports = entries.SelectMany(member =>
-            new[] { (member.Address, Port: member.ApiPort), (member.Address, Port: member.PeerPort) }
-        );
-        if (
-            ports.Where(port => port.Port > 0).GroupBy(port => port).FirstOrDefault(group => group.Count() > 1) is
-            { } duplicatePort
-        )
-        {
-            throw createError(
-                MembersSettingKey,
-                $"a list with {duplicatePort.Key.Address}:{duplicatePort.Key.Port} twice",
-                "each address and port once"
-            );
-        }
-
-        return new ClusterFile(entries);
-    }
-
-    private static ClusterFileMember ParseMember(
-        UnparsedMember member,
-        (int Api, int Peer) minPorts,
-        SettingErrorFactory createError
-    )
-    {
-        var id = ReadNumber("id", 1, MaxMembers, "a number from 1 to 255");
-        return new ClusterFileMember(
-            id,
-            ReadText("address", "a host name or an IP address"),
-            ReadPort("apiPort", minPorts.Api),
-            ReadPort("peerPort", minPorts.Peer),
-            ReadText("data", "a directory")
-        );
-
-        int ReadPort(string key, int min) =>
-            ReadNumber(
-                key,
-                min,
-                MaxPort,
-                min == 0 ? "a port from 1 to 65535, or 0 for none" : "a port from 1 to 65535"
-            );
-
-        int ReadNumber(string key, int min, int max, string allowed) =>
-            int.TryParse(member.GetValue(key), out var value) && value >= min && value <= max
-                ? value
-                : throw createError($"{member.SettingKeyPrefix}:{key}", member.GetValue(key), allowed);
-
-        string ReadText(string key, string allowed) =>
-            member.GetValue(key) is { } value && !string.IsNullOrWhiteSpace(value)
-                ? value
-                : throw createError($"{member.SettingKeyPrefix}:{key}", member.GetValue(key), allowed);
-    }
-
-    /// <summary>The values of a member as they were written, by their keys, and where they stand.</summary>
-    internal sealed record UnparsedMember(string SettingKeyPrefix, Func<string, string?> GetValue);
+    /// <summary>Returns the data directory of an embedded member whose entry has none.</summary>
+    public static string GetDefaultDataDirectory(int id) => Path.Combine("ordo-data", $"member-{id}");
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel.DataAnnotations;
 using Microsoft.Extensions.Logging;
 using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Runtime;
@@ -5,35 +6,46 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Options;
 
 /// <summary>
-/// What a member runs with: inside a program the section <c>Ordo</c> of the configuration, then what the program sets.
+/// The options of a member. An embedded member reads them from the <c>Ordo</c> configuration section, and the
+/// application can then change them in code.
 /// </summary>
-/// <remarks>Nothing need be set: then it is a cluster of one without a port, with its data in <c>ordo-data/member-1</c>
-/// below the content root. The keys are those of <c>ordo.json</c> (docs/OPERATIONS.md), but <c>log:level</c>: a member
-/// logs as its program.</remarks>
+/// <remarks>
+/// Every option has a default. Together they give a single-member cluster that opens no port and keeps its data in
+/// <c>ordo-data/member-1</c> under the content root. The keys are those of <c>ordo.json</c> (see docs/OPERATIONS.md),
+/// except that an embedded member uses the logging and telemetry of its application.
+/// </remarks>
 public sealed record OrdoMemberOptions : MemberSettings
 {
-    /// <summary>The section of the configuration.</summary>
+    /// <summary>The name of the configuration section.</summary>
     public const string SectionName = "Ordo";
 
     /// <summary>
-    /// Which of <see cref="Members"/> this program runs (<c>member</c>); it need not be set for a cluster of one.
+    /// The ID of the entry in <see cref="Members"/> that this process runs (<c>member</c>). It is optional for an
+    /// embedded single-member cluster.
     /// </summary>
+    [Setting(SettingKeys.Member)]
+    [Range(0, ClusterFile.MaxMembers, ErrorMessage = "{1} to {2} (the id of one of the members)")]
     public int MemberId { get; set; }
 
     /// <summary>
-    /// All members of the cluster, the same list in every program (<c>cluster:members</c>); empty for a cluster of one.
+    /// All members of the cluster (<c>cluster:members</c>). Every member needs the same list. Leave it empty for a
+    /// single-member cluster.
     /// </summary>
-    /// <remarks>The configuration may leave out <c>peerPort</c> (7402 + 10·id), <c>apiPort</c> (none) and <c>data</c>
-    /// (<c>ordo-data/member-ID</c>). Several members open their peer ports, and the API ports that their entries
-    /// name.</remarks>
+    /// <remarks>
+    /// In the configuration of an embedded member, an entry may omit <c>peerPort</c> (default 7402 + 10 × ID, or none
+    /// for a single member), <c>apiPort</c> (default none) and <c>data</c> (default <c>ordo-data/member-ID</c>).
+    /// </remarks>
     public IList<ClusterFileMember> Members { get; init; } = [];
 
     /// <summary>
-    /// The directory of this member's data (<c>data</c>): by default that of its entry, or <c>ordo-data/member-ID</c>.
+    /// The data directory of this member (<c>data</c>). The default is the directory of its entry in
+    /// <see cref="Members"/>, or <c>ordo-data/member-ID</c>.
     /// </summary>
     /// <remarks>
-    /// A relative one stands below the content root. Once it is deleted, a cluster of one counts from the start again.
+    /// An embedded member resolves a relative path against the content root. If the directory of a single-member
+    /// cluster is deleted, its sequences start again from the beginning.
     /// </remarks>
+    [Setting(SettingKeys.Data)]
     public string DataDirectory { get; set; } = "";
 
     /// <summary>
@@ -44,42 +56,60 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// bootstrap while it can find its cluster. If that cluster is unreachable, or was this member alone, the member
     /// starts a new cluster that issues the same numbers again.
     /// </remarks>
+    [Setting("bootstrap")]
     public bool Bootstrap { get; set; } = true;
 
     /// <summary>
-    /// A name for a new cluster, the same for every member (<c>cluster:name</c>), with which a majority of them begins.
+    /// A name for a new cluster (<c>cluster:name</c>), the same on every member. With a name, a quorum is enough to
+    /// bootstrap. The default is empty, which requires all members.
     /// </summary>
-    /// <remarks>Default empty: all members meet first. With a name, a member that lost its directory before all others
-    /// had met it goes unnoticed; use a name that no earlier cluster of the same members had.</remarks>
+    /// <remarks>
+    /// With a name, the cluster does not detect a member that lost its data directory before all others had connected
+    /// to it. Never reuse the name of an earlier cluster with the same members.
+    /// </remarks>
+    [Setting("cluster:name")]
     public string ClusterName { get; set; } = "";
 
     /// <summary>
-    /// The port of the API: REST, gRPC, status page, metrics (<c>apiPort</c>); default 0: that of its entry, or none.
+    /// The port for REST, gRPC, the status page and metrics (<c>apiPort</c>). The default, 0, means the port of this
+    /// member's entry in <see cref="Members"/>, if it has one.
     /// </summary>
+    [Setting("apiPort", Scope = SettingScope.Embedded), Range(0, 65_535, ErrorMessage = "{1} to {2} (0 for none)")]
     public int ApiPort { get; set; }
 
-    /// <summary>Where the ports listen (<c>listen</c>): an IP address, a host name or <c>*</c> for all.</summary>
-    /// <remarks>Default empty: at the member's address, 127.0.0.1 for a cluster of one.</remarks>
+    /// <summary>The address to listen on (<c>listen</c>): an IP address, a host name, or <c>*</c> for all.</summary>
+    /// <remarks>The default is the address of this member's entry, or 127.0.0.1 if there is no member list.</remarks>
+    [Setting(SettingKeys.Listen)]
     public string ListenAddress { get; set; } = "";
 
-    /// <summary>
-    /// How long one call of <c>IOrdoClient</c> tries, with repeats (<c>timeout</c>): 10 ms to 10 minutes; default 10 s.
-    /// </summary>
+    /// <summary>The time limit for one call of <c>IOrdoClient</c>, including retries (<c>timeout</c>).</summary>
+    /// <remarks>
+    /// 10 ms to 10 minutes. The default is 10 seconds. The client library reads the same key, so the value is written
+    /// as a .NET time span, such as <c>00:00:10</c>.
+    /// </remarks>
+    [Setting("timeout", Scope = SettingScope.Embedded)]
+    [Range(
+        typeof(TimeSpan),
+        "00:00:00.010",
+        "00:10:00",
+        ParseLimitsInInvariantCulture = true,
+        ErrorMessage = "{1} to {2}"
+    )]
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>
-    /// How long a request to the API port waits (<c>requests:deadlineMs</c>): 100 ms to 10 minutes; default 5 s.
-    /// </summary>
+    /// <summary>How long a request to the API port waits for its result (<c>requests:deadlineMs</c>).</summary>
+    /// <remarks>100 ms to 10 minutes. The default is 5 seconds.</remarks>
+    [Setting("requests:deadlineMs"), Milliseconds(100, 600_000)]
     public TimeSpan RequestDeadline { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>
-    /// The longest body of a request in bytes (<c>requests:maxBodyBytes</c>): 1 KiB to 1 MiB; default 64 KiB.
-    /// </summary>
+    /// <summary>The maximum size of a request body in bytes (<c>requests:maxBodyBytes</c>).</summary>
+    /// <remarks>1 KiB to 1 MiB. The default is 64 KiB.</remarks>
+    [Setting("requests:maxBodyBytes"), Range(1 << 10, 1 << 20, ErrorMessage = "{1} to {2} bytes")]
     public int MaxBodyBytes { get; set; } = 64 * 1024;
 
-    /// <summary>
-    /// The most connections to the API port at once (<c>requests:maxConnections</c>): 10 to 1 000 000; default 10 000.
-    /// </summary>
+    /// <summary>The maximum number of open connections to the API port (<c>requests:maxConnections</c>).</summary>
+    /// <remarks>10 to 1,000,000. The default is 10,000.</remarks>
+    [Setting("requests:maxConnections"), Range(10, 1_000_000, ErrorMessage = "{1} to {2} connections")]
     public int MaxConnections { get; set; } = 10_000;
 
     /// <summary>
@@ -91,6 +121,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// of the machine and the addresses in <see cref="Members"/> are always allowed. The check does not apply to gRPC
     /// calls or to a port with TLS.
     /// </remarks>
+    [Setting(SettingKeys.AllowedHosts), HostList]
     public string AllowedHosts { get; set; } = "";
 
     /// <summary>
@@ -100,44 +131,67 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <remarks>
     /// These origins get CORS headers. Every other cross-origin request is rejected with status 403.
     /// </remarks>
+    [Setting(SettingKeys.AllowedOrigins), OriginList]
     public string AllowedOrigins { get; set; } = "";
 
     internal TlsFilePaths TlsFiles { get; set; } = new("", "", "");
 
-    /// <summary>What those files hold; null without TLS, and until the member starts.</summary>
+    /// <summary>The certificates from <see cref="TlsFiles"/>. Null without TLS, and until the member starts.</summary>
     internal ReloadingCertificateProvider? Certificate { get; set; }
 
-    /// <summary>The token of the first admin of a new cluster; empty for none.</summary>
+    /// <summary>The token of the user <c>admin</c> that a new cluster starts with. Empty for no such user.</summary>
+    [Setting(SettingKeys.AdminToken, IsSecret = true), OptionalToken]
     internal string FirstAdminToken { get; set; } = "";
 
-    /// <summary>Whether a new cluster may listen to others without TLS and users.</summary>
+    /// <summary>Whether a new cluster may listen on a non-loopback address without TLS and an admin.</summary>
+    [Setting("insecure", Scope = SettingScope.Standalone)]
     internal bool AllowsInsecureBootstrap { get; set; }
 
-    /// <summary>Where a collector of OpenTelemetry takes metrics and traces; empty for none.</summary>
+    /// <summary>The URL of an OpenTelemetry collector for metrics and traces. Empty for none.</summary>
+    [Setting("telemetry:otlp", Scope = SettingScope.Standalone), OptionalHttpUrl]
     internal string OtlpEndpoint { get; set; } = "";
 
-    /// <summary>The log backend: <c>raft</c> or <c>etcd</c>.</summary>
-    internal string LogBackendName { get; set; } = "raft";
+    /// <summary>The log backend, in lowercase.</summary>
+    [Setting(SettingKeys.Backend), OneOf("raft", "etcd")]
+    internal string LogBackendName
+    {
+        get;
+        set => field = value.ToLowerInvariant();
+    } = "raft";
 
-    internal EtcdBackendOptions EtcdOptions { get; set; } = new([]);
+    internal EtcdBackendOptions EtcdOptions { get; set; } = new();
 
     /// <summary>Whether an etcd on another machine may be reached without TLS although credentials are set.</summary>
+    [Setting(SettingKeys.EtcdInsecure)]
     internal bool AllowsInsecureEtcd { get; set; }
 
+    /// <summary>The lowest level that is logged.</summary>
+    [Setting("log:level", Scope = SettingScope.Standalone)]
+    [OneOf("Trace", "Debug", "Information", "Warning", "Error", "None")]
     internal LogLevel LogLevel { get; set; } = LogLevel.Warning;
 
     /// <summary>
-    /// What leads the name of a setting in messages: <c>--</c> for <c>ordo serve</c>, <c>Ordo:</c> for a program.
+    /// The text before a setting's key in messages: <c>--</c> for <c>ordo serve</c>, and <c>Ordo:</c> when embedded.
     /// </summary>
     internal string SettingNamePrefixInMessages { get; init; } = "--";
 
     internal ClusterFileMember SelfMemberEntry => Members.Single(member => member.Id == MemberId);
 }
 
-/// <summary>Where a member's certificate is; empty texts are none.</summary>
-/// <param name="CertificatePath">A file in PEM: the certificate, and behind it those between it and its root.</param>
-/// <param name="PrivateKeyPath">A file in PEM: its private key, without a password.</param>
-/// <param name="CaPath">
-/// A file in PEM: the roots of the authority that certifies members and clients; empty for none.
-/// </param>
-internal sealed record TlsFilePaths(string CertificatePath, string PrivateKeyPath, string CaPath);
+/// <summary>The PEM files that a member uses for TLS. An empty path means that there is no such file.</summary>
+/// <param name="CertificatePath">The member's certificate, followed by any intermediate certificates.</param>
+/// <param name="PrivateKeyPath">The certificate's private key, without a password.</param>
+/// <param name="CaPath">The CA certificates for members and clients. With them, members use TLS to each other.</param>
+internal sealed record TlsFilePaths(
+    [property: Setting(SettingKeys.TlsCertificate)] string CertificatePath,
+    [property: Setting(SettingKeys.TlsKey)] string PrivateKeyPath,
+    [property: Setting(SettingKeys.TlsCa)] string CaPath
+)
+{
+    public TlsFilePaths ToAbsolute(string baseDirectory)
+    {
+        return new TlsFilePaths(Resolve(CertificatePath), Resolve(PrivateKeyPath), Resolve(CaPath));
+
+        string Resolve(string path) => path.Length == 0 ? "" : Path.GetFullPath(path, baseDirectory);
+    }
+}

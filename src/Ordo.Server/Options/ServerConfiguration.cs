@@ -4,130 +4,112 @@ using Microsoft.Extensions.Configuration.Json;
 
 namespace Ordo.Server.Options;
 
-/// <summary>One effective value and where it comes from.</summary>
+/// <summary>The value of a setting and where it came from.</summary>
 /// <param name="Key">The key, with <c>:</c> between its parts.</param>
-/// <param name="Value">The value.</param>
-/// <param name="Source">default, file, environment or command line.</param>
+/// <param name="Value">The value. A secret is masked.</param>
+/// <param name="Source">"default", "file", "environment", "command line" or "list of members".</param>
 internal sealed record EffectiveSetting(string Key, string Value, string Source);
 
-/// <summary>
-/// The configuration of one member: everything is checked before anything is used, and each value knows its origin.
-/// </summary>
+/// <summary>The configuration of a standalone member.</summary>
 /// <remarks>
-/// The command line wins over the environment (<c>ORDO_…</c>, with <c>__</c> for <c>:</c>), and that over the file.
+/// The command line overrides the environment (<c>ORDO_…</c>, with <c>__</c> for <c>:</c>), which overrides the file.
 /// </remarks>
 internal sealed class ServerConfiguration
 {
     private const string EnvironmentPrefix = "ORDO_";
 
-    private readonly IConfigurationRoot _configurationRoot;
-    private readonly string? _filePath;
+    private readonly IConfigurationRoot _root;
+    private readonly string _filePath;
+    private readonly MemberOptionsValidator _validator;
+    private readonly OrdoMemberOptions _boundOptions;
 
     private ServerConfiguration(IConfigurationRoot root, string? path)
     {
-        (_configurationRoot, _filePath) = (root, path);
-        RejectUnknownKeys();
-        SettingDefinitions.BindToOptions(
-            root,
-            SettingDefinitions.ForStandaloneServer,
-            new OrdoMemberOptions(),
-            CreateSettingError
-        );
-        ClusterFile = ClusterFile.From(root, CreateSettingError);
+        _root = root;
+        _filePath = path ?? ClusterFile.FileName;
+        var errors = new SettingErrorFormatter(keyPrefix: "", GetSource);
+        var binder = new MemberOptionsBinder(SettingScope.Standalone, errors);
+        binder.RejectUnknownKeys(root.AsEnumerable().Select(pair => pair.Key).Where(IsSetInFileOrOnCommandLine));
+        _boundOptions = binder.Bind(root);
+
+        // Some commands need only the member list and choose no member, so the other rules wait for ToOptions.
+        _validator = new MemberOptionsValidator(SettingScope.Standalone, errors);
+        if (_validator.CheckMemberList(_boundOptions.Members) is { } error)
+        {
+            throw new ConfigurationException(error);
+        }
+
+        ClusterFile = new ClusterFile(_boundOptions.Members);
     }
 
-    /// <summary>The members.</summary>
+    /// <summary>The members of the cluster.</summary>
     public ClusterFile ClusterFile { get; }
 
-    /// <summary>The etcd that orders, as it is written; null when the members do that.</summary>
-    public string? EtcdServersText =>
-        _configurationRoot[SettingDefinitions.EtcdServers.Key] is { Length: > 0 } servers ? servers : null;
+    /// <summary>The value of <c>etcd:servers</c>, or null if it is not set.</summary>
+    public string? EtcdServersText => _boundOptions.EtcdOptions.Servers is { Length: > 0 } servers ? servers : null;
 
-    /// <summary>Reads the configuration of one member.</summary>
-    /// <param name="path">The <c>ordo.json</c>; null for none.</param>
-    /// <param name="commandLine">What the command line says, by key; it wins over everything else.</param>
+    /// <summary>The key prefix in etcd.</summary>
+    public string EtcdPrefix => _boundOptions.EtcdOptions.KeyPrefix;
+
+    /// <summary>Reads the configuration from the file, the environment and the command line.</summary>
+    /// <param name="path">The path of <c>ordo.json</c>, or null to read no file.</param>
+    /// <param name="commandLine">The values from the command line, by key.</param>
     /// <exception cref="ConfigurationException">The file cannot be read, or a value is not allowed.</exception>
     public static ServerConfiguration Read(string? path, IEnumerable<KeyValuePair<string, string?>> commandLine) =>
         Build(CreateBuilder(path).AddEnvironmentVariables(EnvironmentPrefix).AddInMemoryCollection(commandLine), path);
 
-    /// <summary>The typed options of this process's member.</summary>
-    /// <exception cref="ConfigurationException">No member is chosen, or values do not fit together.</exception>
+    /// <summary>Reads the configuration from the file alone.</summary>
+    /// <exception cref="ConfigurationException">The file cannot be read, or a value is not allowed.</exception>
+    public static ServerConfiguration ReadFileWithoutOverrides(string path) => Build(CreateBuilder(path), path);
+
+    /// <summary>Returns the validated options of the chosen member, with absolute paths.</summary>
+    /// <exception cref="ConfigurationException">No member is chosen, or settings contradict each other.</exception>
     public OrdoMemberOptions ToOptions()
     {
-        var options = new OrdoMemberOptions { Bootstrap = false, Members = [.. ClusterFile.Members] };
-        SettingDefinitions.BindToOptions(
-            _configurationRoot,
-            SettingDefinitions.ForStandaloneServer,
-            options,
-            CreateSettingError
-        );
+        var options = _boundOptions;
         if (options.MemberId == 0)
         {
-            throw new ConfigurationException(
-                $"No member is chosen: give --member: one of {string.Join(", ", ClusterFile.Members.Select(member => member.Id))}."
-            );
+            var ids = string.Join(", ", ClusterFile.Members.Select(member => member.Id));
+            throw new ConfigurationException($"No member is chosen. Use --member with one of {ids}.");
         }
 
-        SettingDefinitions.ValidateCrossSettingRules(options, CreateSettingError);
-        options.TlsFiles = new TlsFilePaths(
-            ResolvePath(options.TlsFiles.CertificatePath),
-            ResolvePath(options.TlsFiles.PrivateKeyPath),
-            ResolvePath(options.TlsFiles.CaPath)
-        );
-        options.DataDirectory =
-            options.DataDirectory.Length > 0
-                ? ResolvePath(options.DataDirectory)
-                : ClusterFile.GetDataDirectory(_filePath ?? ClusterFile.FileName, options.SelfMemberEntry);
-        return options;
-
-        static string ResolvePath(string path) => path.Length == 0 ? "" : Path.GetFullPath(path);
+        _validator.ThrowIfInvalid(options);
+        return options with
+        {
+            Members = [.. ClusterFile.Members],
+            TlsFiles = options.TlsFiles.ToAbsolute(Environment.CurrentDirectory),
+            DataDirectory =
+                options.DataDirectory.Length > 0
+                    ? Path.GetFullPath(options.DataDirectory)
+                    : ClusterFile.GetDataDirectory(_filePath, options.SelfMemberEntry),
+        };
     }
 
-    /// <summary>Every effective value and its origin, as <c>--print-config</c> shows them.</summary>
-    /// <exception cref="ConfigurationException">No member is chosen, or values do not fit together.</exception>
+    /// <summary>Returns every setting with its value and source, for <c>--print-config</c>.</summary>
+    /// <exception cref="ConfigurationException">No member is chosen, or settings contradict each other.</exception>
     public IReadOnlyList<EffectiveSetting> GetEffectiveSettings()
     {
         var options = ToOptions();
-        return
-        [
-            .. SettingDefinitions.ForStandaloneServer.Select(setting => GetEffectiveSetting(setting, options)),
-            .. GetEffectiveMemberSettings(),
-        ];
-    }
-
-    internal static ServerConfiguration ReadFileWithoutOverrides(string path) => Build(CreateBuilder(path), path);
-
-    /// <summary>
-    /// Where the member's own entry fills a gap, the entry is what counts, and it stands in the list of members.
-    /// </summary>
-    private EffectiveSetting GetEffectiveSetting(SettingDefinition setting, OrdoMemberOptions options)
-    {
-        var isFromMemberList =
-            (setting == SettingDefinitions.DataDirectory || setting == SettingDefinitions.ListenAddress)
-            && string.IsNullOrEmpty(_configurationRoot[setting.Key]);
-        var value =
-            isFromMemberList && setting == SettingDefinitions.ListenAddress
-                ? options.SelfMemberEntry.Address
-                : setting.GetValue(options);
-        value =
-            (setting == SettingDefinitions.FirstAdminToken || setting == SettingDefinitions.EtcdUserAndPassword)
-            && value.Length > 0
-                ? "(set, and not shown)"
-                : value;
-        return new EffectiveSetting(
-            setting.Key,
-            value,
-            isFromMemberList ? "list of members" : GetSettingSource(setting.Key)
-        );
-    }
-
-    private IEnumerable<EffectiveSetting> GetEffectiveMemberSettings() =>
-        _configurationRoot
-            .GetSection(ClusterFile.MembersSettingKey)
+        var memberFields = _root
+            .GetSection(SettingKeys.Members)
             .AsEnumerable()
             .Where(pair => pair.Value is not null)
             .OrderBy(pair => pair.Key, StringComparer.Ordinal)
-            .Select(pair => new EffectiveSetting(pair.Key, pair.Value!, GetSettingSource(pair.Key)));
+            .Select(pair => new EffectiveSetting(pair.Key, pair.Value!, GetSource(pair.Key)));
+        return [.. Settings.In(SettingScope.Standalone).Select(Describe), .. memberFields];
+
+        EffectiveSetting Describe(Setting<OrdoMemberOptions> setting) =>
+            (setting.Key, _root[setting.Key]) switch
+            {
+                (SettingKeys.Data, null or "") => new(setting.Key, options.DataDirectory, "list of members"),
+                (SettingKeys.Listen, null or "") => new(
+                    setting.Key,
+                    options.SelfMemberEntry.Address,
+                    "list of members"
+                ),
+                _ => new(setting.Key, setting.Format(options), GetSource(setting.Key)),
+            };
+    }
 
     private static IConfigurationBuilder CreateBuilder(string? path)
     {
@@ -142,7 +124,7 @@ internal sealed class ServerConfiguration
         if (Directory.Exists(path))
         {
             throw new ConfigurationException(
-                $"'{path}' is a directory: give the file, such as {Path.Combine(path, ClusterFile.FileName)}."
+                $"'{path}' is a directory. Specify a file, such as {Path.Combine(path, ClusterFile.FileName)}."
             );
         }
 
@@ -153,59 +135,25 @@ internal sealed class ServerConfiguration
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new ConfigurationException(
-                $"There is no file '{path}'. `ordo up` writes one for its cluster; docs/OPERATIONS.md shows what stands in it."
+                $"There is no file '{path}'. `ordo up` creates one, and docs/OPERATIONS.md describes the format."
             );
         }
         catch (Exception failure)
             when (failure is InvalidDataException or FormatException or UnauthorizedAccessException)
         {
-            throw new ConfigurationException(
-                $"'{path}' cannot be read: {(failure.InnerException?.InnerException ?? failure.InnerException ?? failure).Message}"
-            );
+            var cause = failure.InnerException?.InnerException ?? failure.InnerException ?? failure;
+            throw new ConfigurationException($"'{path}' cannot be read: {cause.Message}");
         }
     }
 
-    private void RejectUnknownKeys()
-    {
-        foreach (
-            var provider in _configurationRoot.Providers.Where(provider =>
-                provider is not EnvironmentVariablesConfigurationProvider
-            )
-        )
-        {
-            if (
-                GetLeafKeys(provider, null)
-                    .FirstOrDefault(key =>
-                        !SettingDefinitions.IsKnownKey(key, SettingDefinitions.ForStandaloneServer)
-                    ) is
-                { } unknown
-            )
-            {
-                throw SettingDefinitions.CreateUnknownKeyError(
-                    unknown,
-                    _configurationRoot[unknown],
-                    SettingDefinitions.ForStandaloneServer,
-                    CreateSettingError
-                );
-            }
-        }
-    }
+    /// <summary>Unknown environment variables are not errors, because other programs use <c>ORDO_…</c> too.</summary>
+    private bool IsSetInFileOrOnCommandLine(string key) =>
+        _root.Providers.Any(provider =>
+            provider is not EnvironmentVariablesConfigurationProvider && provider.TryGet(key, out _)
+        );
 
-    private static IEnumerable<string> GetLeafKeys(IConfigurationProvider provider, string? parent) =>
-        provider
-            .GetChildKeys([], parent)
-            .Distinct(StringComparer.OrdinalIgnoreCase)
-            .SelectMany(child =>
-            {
-                var key = parent is null ? child : $"{parent}:{child}";
-                return GetLeafKeys(provider, key).DefaultIfEmpty(key);
-            });
-
-    private ConfigurationException CreateSettingError(string key, string? value, string allowed) =>
-        new($"{key} is {(value is null ? "not set" : $"'{value}' ({GetSettingSource(key)})")}; allowed: {allowed}.");
-
-    private string GetSettingSource(string key) =>
-        _configurationRoot.Providers.LastOrDefault(provider =>
+    private string GetSource(string key) =>
+        _root.Providers.LastOrDefault(provider =>
             provider.TryGet(key, out _) || provider.GetChildKeys([], key).Any()
         ) switch
         {
@@ -216,7 +164,6 @@ internal sealed class ServerConfiguration
         };
 }
 
-/// <summary>
-/// The configuration cannot be used; the message is one line: the key, its value and origin, and what is allowed.
-/// </summary>
+/// <summary>The configuration of a member is not valid.</summary>
+/// <param name="message">One line that names the setting, its value and the allowed values.</param>
 public sealed class ConfigurationException(string message) : Exception(message);

@@ -10,6 +10,7 @@ internal sealed record ClusterStatus(
     int? LeaderId,
     long Term,
     IReadOnlyList<ClusterMemberInfo> Members,
+    LogBackendStatus Backend,
     Guid? Id = null
 )
 {
@@ -21,7 +22,8 @@ internal sealed record ClusterStatus(
         IReadOnlyList<ConfiguredMember> configured,
         Func<int, Handshake?> getHandshake,
         LocalMemberInfo? info,
-        Instant unreachableBefore
+        Instant unreachableBefore,
+        LogBackendStatus backend
     )
     {
         var entries = (info?.Configuration ?? configuration)?.Members
@@ -35,21 +37,17 @@ internal sealed record ClusterStatus(
             info is { LeaderId.IsNone: false } ? info.LeaderId.Value : null,
             info?.Term.Value ?? 0,
             [
-                .. entries
-                    .Where(entry =>
-                        entry.Id != BootstrapMachine.ExternalBackendMemberId
-                        || entries.Count(other => other.IsVoter) > 1
-                    )
-                    .Select(entry =>
-                        CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore) with
-                        {
-                            SoftwareVersion =
-                                entry.Id == info?.SelfId
-                                    ? ProductVersion.InformationalVersion
-                                    : getHandshake(entry.Id.Value)?.ServerVersion ?? "",
-                        }
-                    ),
+                .. entries.Select(entry =>
+                    CreateMemberInfo(entry, GetApiAddress(entry), info, unreachableBefore) with
+                    {
+                        SoftwareVersion =
+                            entry.Id == info?.SelfId
+                                ? ProductVersion.InformationalVersion
+                                : getHandshake(entry.Id.Value)?.ServerVersion ?? "",
+                    }
+                ),
             ],
+            backend,
             configuration?.ClusterId
         );
 
@@ -79,7 +77,7 @@ internal sealed record ClusterStatus(
                 info.PeerStatuses.GetValueOrDefault(id).Status?.AppliedIndex ?? default
             ), // Whom it follows, it hears.
             _ when !entry.ShouldBeVoter
-                    && !info.Configuration.HasExternalBackend
+                    && info.Configuration.Voters.Count > 0
                     && info.Configuration.FindMember(info.SelfId) is { ShouldBeVoter: false } => ("learner", default), // Learners do not hear each other.
             _ when !info.PeerStatuses.ContainsKey(id) => ("unreachable", default),
             _ when info.PeerStatuses[id].ReceivedAt < unreachableBefore => (
@@ -112,6 +110,15 @@ internal sealed record ClusterStatus(
     private static ConsensusRole CorrectStaleLeaderRole(ConsensusRole reportedRole) =>
         reportedRole == ConsensusRole.Leader ? ConsensusRole.Follower : reportedRole;
 }
+
+/// <summary>The log backend of a cluster, as one member sees it.</summary>
+/// <param name="Name">The value of the <c>backend</c> setting.</param>
+/// <param name="Endpoints">
+/// The servers of an external backend. Empty if the members replicate the log themselves.
+/// </param>
+/// <param name="IsHealthy">Whether this member can have commands committed.</param>
+/// <param name="Detail">Why the backend is not healthy, or an empty string.</param>
+internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail);
 
 /// <summary>One member of the cluster.</summary>
 /// <param name="Role">leader, follower, candidate or learner; joining until it votes; awaited while its directory is

@@ -3,29 +3,34 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-internal readonly record struct CommandOutcome(CommandResult Result, Failure? Failure);
+/// <summary>The result of a command, or why it has none.</summary>
+/// <param name="Position">The position that <see cref="ICommandCallback.OnCompleted"/> reported, or 0 for a failure.</param>
+internal readonly record struct CommandOutcome(CommandResult Result, Failure? Failure, ulong Position = 0);
 
-internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure);
+/// <summary>The value of a read, or why it has none.</summary>
+/// <param name="Position">The position of the state that was read, or 0 for a failure.</param>
+internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure, ulong Position = 0);
 
 /// <summary>Turns a command's callbacks into a task that the face awaits.</summary>
 internal sealed class CommandCompletionSource()
     : TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
         ICommandCallback
 {
-    public void OnCompleted(in CommandResult result) => TrySetResult(new CommandOutcome(result, null));
+    public void OnCompleted(in CommandResult result, ulong position) =>
+        TrySetResult(new CommandOutcome(result, null, position));
 
     public void OnFailed(in Failure failure) => TrySetResult(new CommandOutcome(default, failure));
 }
 
-internal sealed class ReadCompletionSource<T>(Func<OrdoState, T> read)
+internal sealed class ReadCompletionSource<T>(Func<IStateView, T> read)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
         IStateReadCallback
 {
-    public void OnReadReady(OrdoState state)
+    public void OnReadReady(IStateView state)
     {
         try
         {
-            TrySetResult(new ReadOutcome<T>(read(state), null));
+            TrySetResult(new ReadOutcome<T>(read(state), null, state.Position));
         }
 #pragma warning disable CA1031 // A face's mistake is the face's: it gets its own exception, and the loop goes on.
         catch (Exception failure)
@@ -38,5 +43,10 @@ internal sealed class ReadCompletionSource<T>(Func<OrdoState, T> read)
     public void OnFailed(in Failure failure) => TrySetResult(new ReadOutcome<T>(default, failure));
 }
 
-/// <summary>A request for a copy of what the member shows; answered by the shell, not by the member.</summary>
-internal sealed record MemberInfoRequest(TaskCompletionSource<LocalMemberInfo?> ResponseSource) : MemberInput;
+/// <summary>
+/// Asks the event loop for a copy of the member's state. The result is null if the member has stopped.
+/// </summary>
+internal sealed record MemberInfoRequest(TaskCompletionSource<LocalMemberInfo?> ResponseSource) : MemberInput
+{
+    public override void Reject(in Failure failure) => ResponseSource.TrySetResult(null);
+}

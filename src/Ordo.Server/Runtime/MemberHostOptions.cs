@@ -1,4 +1,9 @@
 using System.Net;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Server.Backends;
+using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
@@ -36,14 +41,60 @@ internal sealed record MemberHostOptions : MemberSettings
     /// </summary>
     public Func<MemberCertificates>? CertificateProvider { get; init; }
 
-    /// <summary>
-    /// Connects the member to what orders in the place of the members; null when they do that themselves.
-    /// </summary>
-    public Func<LogBackendContext, ILogBackend>? BackendFactory { get; init; }
+    public ILogBackendProvider LogBackend { get; init; } = new RaftBackendProvider();
 
     /// <summary>Whether a first admin is configured, so that the cluster must never serve without users.</summary>
     public bool HasFirstAdmin { get; init; }
 
     /// <summary>What stands before the name of a setting where its user writes it, for messages.</summary>
     public string SettingPrefix { get; init; } = "--";
+
+    public LifecycleOptions CreateLifecycleOptions()
+    {
+        // No cluster can list a member that has no peer port, so such a member has nothing to discover.
+        var hasPeerPort = Members.First(member => member.Id == SelfId).PeerEndPoint.Port != 0;
+        return new LifecycleOptions
+        {
+            Members =
+            [
+                .. Members.Select(member => new MemberEntry(
+                    new MemberId(member.Id),
+                    DirectoryId: default,
+                    PeerAddress: MemberAddress.Format(member.PeerEndPoint),
+                    ApiAddress: member.ApiAddress
+                )),
+            ],
+            LogBackend = LogBackend.Factory,
+            PeerHandshakeTimeout = ElectionTimeoutMin,
+            AllowsBootstrap = AllowsBootstrap,
+            ClusterName = ClusterName,
+            DiscoveryPeriod = hasPeerPort ? DiscoveryPeriod : null,
+            SupportsPeerTls = CertificateProvider is not null,
+            HasFirstAdmin = HasFirstAdmin,
+            ServerVersion = ProductVersion.InformationalVersion,
+            DataDirectory = DataDirectory,
+            SettingPrefix = SettingPrefix,
+        };
+    }
+
+    public MemberOptions CreateMemberOptions(DirectoryIdentity identity) =>
+        new()
+        {
+            LogBackend = LogBackend.Factory,
+            SnapshotIntervalBytes = SnapshotEveryBytes,
+            MaxPendingCommands = MaxPendingRequests,
+            MaxPendingReads = MaxPendingRequests,
+            MaxPendingCommandBytes = Math.Min(MaxRequestBytes, MemberOptions.DefaultMaxPendingCommandBytes),
+            QuotaCapacity = Quotas.FromAvailableMemory(EffectiveMemoryBytes, MaxTopicBytes),
+            SupportsPeerTls = CertificateProvider is not null,
+            InitialConfiguration = identity.Configuration!,
+            RaftOptions = new RaftOptions
+            {
+                Self = identity.MemberIdWithGeneration,
+                Voters = identity.Configuration!.Voters,
+                ElectionTimeoutMin = ElectionTimeoutMin,
+                ElectionTimeoutMax = ElectionTimeoutMax,
+                HeartbeatInterval = HeartbeatInterval,
+            },
+        };
 }

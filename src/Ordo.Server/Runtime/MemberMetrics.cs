@@ -125,6 +125,8 @@ internal sealed class MemberMetrics : IDisposable
         }
     }
 
+    public FeatureMetrics Features { get; } = new();
+
     public void Dispose() => Meter.Dispose();
 
     /// <summary>Leaves where the member stands after a turn; null when it takes no part any more.</summary>
@@ -227,6 +229,9 @@ internal sealed class MemberMetrics : IDisposable
                 .Select(role => CreateMeasurement(role == stats.Role ? 1 : 0, "role", ClusterStatus.FormatRole(role)))
         );
         AddGauge("ordo.leader", "The leader's id; 0 while none is known.", stats => stats.LeaderId);
+        AddGauge("ordo.backend.healthy", "1 while this member can have commands committed.", stats =>
+            stats.IsBackendHealthy ? 1 : 0
+        );
         AddCounter("ordo.leader.changes", "Leaders that this member has followed or been since it started.", stats =>
             stats.LeaderChangeCount
         );
@@ -251,27 +256,25 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.position", "The position of the state: how many commands were delivered ever.", stats =>
             stats.StateMachinePosition
         );
-        AddGauge("ordo.sequences", "How many sequences there are.", stats => stats.SequenceCount);
-        AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", stats => stats.IdempotencyKeyCount);
-        AddGauge("ordo.register.numbers", "The number of entries in all registers.", stats =>
-            stats.RegisteredNumberCount
+        AddGauge("ordo.sequences", "How many sequences there are.", _ => Features.SequenceCount);
+        AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", _ => Features.IdempotencyKeyCount);
+        AddGauge("ordo.register.numbers", "The number of entries in all registers.", _ =>
+            Features.RegisteredNumberCount
         );
-        AddGauge("ordo.topics", "How many topics there are.", stats => stats.TopicCount);
-        AddGauge("ordo.topic.bytes", "The bytes of all messages and checkpoints.", stats => stats.TopicBytes, "By");
+        AddGauge("ordo.topics", "How many topics there are.", _ => Features.TopicCount);
+        AddGauge("ordo.topic.bytes", "The bytes of all messages and checkpoints.", _ => Features.TopicBytes, "By");
         AddGauge(
             "ordo.quota.used_percent",
             "The used percentage of the cluster quota that is closest to its limit.",
-            stats => (long)(100 * stats.HighestQuotaUsedFraction)
+            _ => Features.HighestQuotaUsedPercent
         );
-        AddCounter(
-            "ordo.ids",
-            "Ids given by the whole cluster, as this member has applied them since it started.",
-            stats => stats.IssuedIdCount
+        AddCounter("ordo.ids", "Ids given by the whole cluster, as this member has applied them since it started.", _ =>
+            Features.IssuedIdCount
         );
         AddCounter(
             "ordo.messages",
             "Messages published in the whole cluster, as this member has applied them since it started.",
-            stats => stats.PublishedMessageCount
+            _ => Features.PublishedMessageCount
         );
         AddGauge("ordo.pending_commands", "Commands of clients that wait at this member.", stats =>
             stats.PendingCommandCount

@@ -1,19 +1,25 @@
+using System.ComponentModel.DataAnnotations;
+using Ordo.Server.Options;
+
 namespace Ordo.Server.Runtime;
 
-/// <summary>How a member runs, whatever program hosts it.</summary>
-/// <remarks>docs/OPERATIONS.md says more of each value.</remarks>
+/// <summary>The timing, storage and capacity settings of a member.</summary>
+/// <remarks>docs/OPERATIONS.md describes each setting in detail.</remarks>
 public record MemberSettings
 {
     /// <summary>The shortest time without a leader until an election (<c>election:timeoutMinMs</c>).</summary>
     /// <remarks>20 ms to 60 s. Default 300 ms.</remarks>
+    [Setting(SettingKeys.ElectionTimeoutMin), Milliseconds(20, 60_000)]
     public TimeSpan ElectionTimeoutMin { get; set; } = TimeSpan.FromMilliseconds(300);
 
     /// <summary>The longest time without a leader until an election (<c>election:timeoutMaxMs</c>).</summary>
     /// <remarks>20 ms to 120 s. Default 600 ms.</remarks>
+    [Setting(SettingKeys.ElectionTimeoutMax), Milliseconds(20, 120_000)]
     public TimeSpan ElectionTimeoutMax { get; set; } = TimeSpan.FromMilliseconds(600);
 
-    /// <summary>How often a leader shows that it lives (<c>election:heartbeatMs</c>).</summary>
-    /// <remarks>1 ms to half of the shortest time-out. Default 50 ms.</remarks>
+    /// <summary>The interval between the leader's heartbeats (<c>election:heartbeatMs</c>).</summary>
+    /// <remarks>1 ms to half of the shortest election timeout. Default 50 ms.</remarks>
+    [Setting(SettingKeys.Heartbeat), Milliseconds(1, 30_000)]
     public TimeSpan HeartbeatInterval { get; set; } = TimeSpan.FromMilliseconds(50);
 
     /// <summary>
@@ -24,20 +30,24 @@ public record MemberSettings
     /// 0 to 10 minutes. The default is 2 seconds; a running cluster dials a missing member twice a second. A member
     /// without a peer port does not wait, because no cluster can reach it.
     /// </remarks>
+    [Setting("cluster:discoveryMs"), Milliseconds(0, 600_000)]
     public TimeSpan DiscoveryPeriod { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How many bytes are delivered between two snapshots (<c>storage:snapshotEveryBytes</c>).</summary>
+    /// <summary>The minimum bytes of log between two snapshots (<c>storage:snapshotEveryBytes</c>).</summary>
     /// <remarks>64 KiB to 1 GiB. Default 16 MiB.</remarks>
+    [Setting("storage:snapshotEveryBytes"), Range(64L << 10, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
     public long SnapshotEveryBytes { get; set; } = 16 * 1024 * 1024;
 
-    /// <summary>The size of one file of the log in bytes (<c>storage:segmentBytes</c>).</summary>
+    /// <summary>The size of a log segment file in bytes (<c>storage:segmentBytes</c>).</summary>
     /// <remarks>9 to 256 MiB, a multiple of 8. Default 16 MiB.</remarks>
+    [Setting("storage:segmentBytes"), Range(9 << 20, 256 << 20, ErrorMessage = "{1} to {2} bytes"), MultipleOf(8)]
     public int SegmentBytes { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>The upper limit for the messages and checkpoints of all topics (<c>topics:maxBytes</c>).</summary>
     /// <remarks>
     /// 1 MiB to 1 GiB. Default 256 MiB. The quota is lower if a member has too little memory or a lower setting.
     /// </remarks>
+    [Setting("topics:maxBytes"), Range(1L << 20, 1L << 30, ErrorMessage = "{1} to {2} bytes")]
     public long MaxTopicBytes { get; set; } = 256L * 1024 * 1024;
 
     /// <summary>The heap size in bytes that this member plans for (<c>quotas:memoryBytes</c>).</summary>
@@ -45,6 +55,7 @@ public record MemberSettings
     /// The cluster's quotas follow from the smallest value among its members. The default, 0, means the heap limit of
     /// the process. Set it if the member shares its process or its machine.
     /// </remarks>
+    [Setting("quotas:memoryBytes"), Range(0, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
     public long MemoryBytes { get; set; }
 
     /// <summary>The value of <see cref="MemoryBytes"/>, with the default applied.</summary>
@@ -56,6 +67,7 @@ public record MemberSettings
     /// <summary>
     /// The most commands, and the most reads, that wait for their outcome at once (<c>requests:maxPending</c>).
     /// </summary>
-    /// <remarks>1 to 65 536. Default 16 384.</remarks>
+    /// <remarks>1 to 65,536. Default 16,384.</remarks>
+    [Setting("requests:maxPending"), Range(1, 65_536, ErrorMessage = "{1} to {2} commands and as many reads")]
     public int MaxPendingRequests { get; set; } = 16_384;
 }

@@ -12,6 +12,10 @@ internal sealed class StepClock(TimeProvider? customClock)
     /// <summary>The monotonic clock of all time-outs.</summary>
     public static Instant Now => new((long)(Stopwatch.GetTimestamp() * (1_000_000.0 / Stopwatch.Frequency)));
 
+    /// <summary>Returns the delay for a timer. It is rounded up, because timers count whole milliseconds.</summary>
+    public static TimeSpan GetTimerDelay(Instant now, Instant dueAt) =>
+        TimeSpan.FromMilliseconds(Math.Max(0, Math.Ceiling((dueAt - now).TotalMilliseconds)));
+
     public StepTime Read()
     {
         var unixMs = Math.Max(0, (customClock ?? TimeProvider.System).GetUtcNow().ToUnixTimeMilliseconds());

@@ -23,14 +23,14 @@ internal sealed class CommandLatencyRecorder(
             _ => "change",
         };
 
-    public void OnCompleted(in CommandResult result)
+    public void OnCompleted(in CommandResult result, ulong position)
     {
         metrics.RecordRequestDuration(
             operation,
             result.Status == CommandStatus.Ok ? null : RejectedErrorType,
             startedAt
         );
-        caller.OnCompleted(result);
+        caller.OnCompleted(result, position);
     }
 
     public void OnFailed(in Failure failure)
@@ -55,7 +55,7 @@ internal sealed class ReadLatencyRecorder(IStateReadCallback caller, Instant sta
 {
     private const string OperationName = "read";
 
-    public void OnReadReady(OrdoState state)
+    public void OnReadReady(IStateView state)
     {
         metrics.RecordRequestDuration(OperationName, error: null, startedAt);
         caller.OnReadReady(state);

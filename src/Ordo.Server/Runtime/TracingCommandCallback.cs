@@ -68,10 +68,10 @@ internal sealed class TracingCommandCallback(
     /// <summary>The loop has it, and begins a turn.</summary>
     public void OnDequeued() => _dequeuedAt = StepClock.Now;
 
-    public void OnCompleted(in CommandResult result)
+    public void OnCompleted(in CommandResult result, ulong position)
     {
         EmitSpansSafely(result.Status == CommandStatus.Ok ? null : $"{result.Status}");
-        caller.OnCompleted(result);
+        caller.OnCompleted(result, position);
     }
 
     public void OnFailed(in Failure failure)

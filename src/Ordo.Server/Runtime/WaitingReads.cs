@@ -5,24 +5,24 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Reads that found nothing yet. They run again when a command has changed what they wait for; only the loop uses it.
+/// Reads that have found nothing yet. Each runs again after an event with its <see cref="StateEvent.WaitKey"/>. Only
+/// the event loop uses this class.
 /// </summary>
-internal sealed class WaitingReads
+internal sealed class WaitingReads : IStateListener
 {
     private const int MinSweepThreshold = 64;
 
-    private readonly Dictionary<string, List<IWaitingRead>> _readsByTopicName = [];
+    private readonly Dictionary<string, List<IWaitingRead>> _readsByWaitKey = [];
     private int _sweepThreshold = MinSweepThreshold;
-    private OrdoState? _lastSeenState;
 
     public void Add(string name, IWaitingRead read)
     {
-        if (_readsByTopicName.Count >= _sweepThreshold)
+        if (_readsByWaitKey.Count >= _sweepThreshold)
         {
             RemoveAbandonedReads();
         }
 
-        ref var reads = ref CollectionsMarshal.GetValueRefOrAddDefault(_readsByTopicName, name, out _);
+        ref var reads = ref CollectionsMarshal.GetValueRefOrAddDefault(_readsByWaitKey, name, out _);
         reads ??= [];
         if (reads.Count == reads.Capacity)
         {
@@ -32,51 +32,53 @@ internal sealed class WaitingReads
         reads.Add(read);
     }
 
-    /// <summary>
-    /// Runs those whose time may have come; all, when the state is another one since a snapshot was installed.
-    /// </summary>
-    public void RerunReadsAffectedByChanges(OrdoState state)
+    /// <summary>Runs the reads that wait for one of the events, each at most once.</summary>
+    public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
     {
-        if (_readsByTopicName.Count > 0 && !ReferenceEquals(state, _lastSeenState))
+        // A read that still finds nothing adds itself again, so all reads are taken out before the first one runs.
+        List<IWaitingRead>? affected = null;
+        for (var i = 0; i < events.Count && _readsByWaitKey.Count > 0; i++)
         {
-            state.ChangedTopicNames.UnionWith(_readsByTopicName.Keys);
-        }
-
-        _lastSeenState = state;
-        foreach (var name in state.ChangedTopicNames)
-        {
-            if (_readsByTopicName.Remove(name, out var reads))
+            if (events[i] is SnapshotInstalled)
             {
-                reads.ForEach(read => read.OnReadReady(state));
+                (affected ??= []).AddRange(_readsByWaitKey.Values.SelectMany(static reads => reads));
+                _readsByWaitKey.Clear();
+            }
+            else if (events[i].WaitKey is { } key && _readsByWaitKey.Remove(key, out var reads))
+            {
+                (affected ??= []).AddRange(reads);
             }
         }
 
-        state.ChangedTopicNames.Clear();
+        foreach (var read in CollectionsMarshal.AsSpan(affected))
+        {
+            read.OnReadReady(state);
+        }
     }
 
     /// <summary>The member stops: everybody who waits gets a failure.</summary>
     public void FailAll(in Failure failure)
     {
-        foreach (var read in _readsByTopicName.Values.SelectMany(static reads => reads))
+        foreach (var read in _readsByWaitKey.Values.SelectMany(static reads => reads))
         {
             read.OnFailed(failure);
         }
 
-        _readsByTopicName.Clear();
+        _readsByWaitKey.Clear();
     }
 
-    /// <summary>A reader may wait for a topic that is never created, so no change would remove its name.</summary>
+    /// <summary>A read may wait for an event that never comes, so its key would never be removed.</summary>
     private void RemoveAbandonedReads()
     {
-        foreach (var (name, reads) in _readsByTopicName)
+        foreach (var (name, reads) in _readsByWaitKey)
         {
             if (reads.TrueForAll(static read => read.IsCompleted))
             {
-                _readsByTopicName.Remove(name);
+                _readsByWaitKey.Remove(name);
             }
         }
 
-        _sweepThreshold = Math.Max(MinSweepThreshold, 2 * _readsByTopicName.Count);
+        _sweepThreshold = Math.Max(MinSweepThreshold, 2 * _readsByWaitKey.Count);
     }
 }
 
@@ -87,14 +89,14 @@ internal interface IWaitingRead : IStateReadCallback
 }
 
 /// <summary>A read that is run until it finds something.</summary>
-internal sealed class WaitingReadCompletionSource<T>(string name, Func<OrdoState, T?> read, WaitingReads waitingReads)
+internal sealed class WaitingReadCompletionSource<T>(string name, Func<IStateView, T?> read, WaitingReads waitingReads)
     : TaskCompletionSource<ReadOutcome<T>>(TaskCreationOptions.RunContinuationsAsynchronously),
         IWaitingRead
     where T : class
 {
     public bool IsCompleted => Task.IsCompleted;
 
-    public void OnReadReady(OrdoState state)
+    public void OnReadReady(IStateView state)
     {
         if (IsCompleted)
         {
@@ -105,7 +107,7 @@ internal sealed class WaitingReadCompletionSource<T>(string name, Func<OrdoState
         {
             if (read(state) is { } value)
             {
-                TrySetResult(new ReadOutcome<T>(value, null));
+                TrySetResult(new ReadOutcome<T>(value, null, state.Position));
             }
             else
             {

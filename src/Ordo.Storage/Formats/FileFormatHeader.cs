@@ -12,15 +12,15 @@ internal sealed record FileFormatHeader(ulong Magic, uint Version)
 
     public static readonly FileFormatHeader WalSegmentFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDO-WAL"u8),
-        2
+        3
     );
     public static readonly FileFormatHeader SnapshotFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDOSNAP"u8),
-        2
+        3
     );
     public static readonly FileFormatHeader AtomicFileFormat = new(
         BinaryPrimitives.ReadUInt64LittleEndian("ORDOFILE"u8),
-        2
+        3
     );
 
     public void Write(Span<byte> header)

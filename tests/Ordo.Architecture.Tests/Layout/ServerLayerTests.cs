@@ -29,6 +29,26 @@ public sealed class ServerLayerTests
         Assert.DoesNotContain(used, type => IsInNamespace(type, "Ordo.Raft") || IsInNamespace(type, "Ordo.Storage"));
     }
 
+    [Theory]
+    [InlineData("Ordo.Server.Http")]
+    [InlineData("Ordo.Server.Grpc")]
+    public void Front_ends_reach_the_member_only_through_operations(string frontEnd)
+    {
+        // Health probes are not operations. They ask the member directly whether it is ready.
+        var adapters = ServerTypes.Where(type =>
+            IsInNamespace(type, frontEnd) && !type.FullName!.StartsWith($"{frontEnd}.Health", StringComparison.Ordinal)
+        );
+        var used = ILReferenceScanner.Scan(adapters).ReferencedTypes;
+        Assert.Contains(used, type => IsInNamespace(type, "Ordo.Server.Operations"));
+        Assert.DoesNotContain(used, type => IsRuntimeOrBackend(type) || IsInNamespace(type, "Ordo.Replication"));
+
+        // This excludes all commands, their results, and the state.
+        string[] allowed = ["AccessUser", "CsvFormulaEscaper", "Permission"];
+        Assert.Empty(
+            used.Where(type => IsInNamespace(type, "Ordo.StateMachine")).Select(type => type.Name).Except(allowed)
+        );
+    }
+
     private static bool IsRuntimeOrBackend(Type type) =>
         IsInNamespace(type, "Ordo.Server.Runtime") || IsInNamespace(type, "Ordo.Server.Backends");
 

@@ -34,6 +34,18 @@ public sealed class SimulatorPurityTests
     }
 
     [Fact]
+    public void Member_uses_no_package_but_protobuf()
+    {
+        var packages = AssemblyExternalReferences
+            .FromProject("Ordo.Replication")
+            .AssemblyNames.Where(name =>
+                !name.StartsWith("System", StringComparison.Ordinal)
+                && !name.StartsWith("Ordo.", StringComparison.Ordinal)
+            );
+        Assert.Equal(["Google.Protobuf"], packages);
+    }
+
+    [Fact]
     public void System_simulators_use_no_real_IO_or_timers()
     {
         var simulators = ProjectFile.All.Where(project =>

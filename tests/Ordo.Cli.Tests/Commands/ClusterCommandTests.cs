@@ -1,72 +1,56 @@
 using Ordo.Cli.Commands;
-using Ordo.Cli.Tests.Api;
+using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Commands;
 
-/// <summary>Whose word <c>ordo cluster status</c> takes.</summary>
+/// <summary>Which member's view <c>ordo cluster status</c> shows.</summary>
 public sealed class ClusterCommandTests
 {
-    private static readonly string NoLeaderResponse = FakeHttpServer.FormatRawJsonResponse(
-        200,
-        """{"leader":null,"term":0,"members":[{"role":"follower"},{"role":"unreachable"}]}"""
-    );
-    private static readonly string UnreachableLeaderResponse = FakeHttpServer.FormatRawJsonResponse(
-        200,
-        """{"leader":2,"term":2,"members":[{"role":"follower"},{"role":"unreachable"}]}"""
-    );
-    private static readonly string HealthyResponse = FakeHttpServer.FormatRawJsonResponse(
-        200,
-        """{"leader":2,"term":3,"members":[{"role":"follower"},{"role":"leader"}]}"""
-    );
+    private static readonly ClusterInfo NoLeader = CreateStatus(leader: null, term: 0, "unreachable");
+    private static readonly ClusterInfo UnreachableLeader = CreateStatus(leader: 2, term: 2, "unreachable");
+    private static readonly ClusterInfo Healthy = CreateStatus(leader: 2, term: 3, "leader");
 
     [Fact]
-    public void Status_queries_the_next_member_while_some_are_unreachable()
-    {
-        using var leaderless = new FakeHttpServer(NoLeaderResponse);
-        using var restarted = new FakeHttpServer(UnreachableLeaderResponse);
-        using var healthy = new FakeHttpServer(HealthyResponse);
-        using var unused = new FakeHttpServer(HealthyResponse);
-        var cluster = ClusterCommand.FetchMostCompleteStatus(
-            [leaderless.Address, restarted.Address, healthy.Address, unused.Address],
-            TimeSpan.FromMinutes(1)
-        );
-        Assert.Equal(3, cluster.GetProperty("term").GetInt32());
-    }
+    public async Task Status_queries_the_next_member_while_some_are_unreachable() =>
+        Assert.Same(Healthy, await FetchAsync(Member(NoLeader), Member(UnreachableLeader), Member(Healthy), Member()));
 
     [Fact]
-    public void Status_prefers_the_most_complete_response()
-    {
-        using var leaderless = new FakeHttpServer(NoLeaderResponse);
-        using var restarted = new FakeHttpServer(UnreachableLeaderResponse);
-        Assert.Equal(
-            2,
-            ClusterCommand
-                .FetchMostCompleteStatus([leaderless.Address, restarted.Address], TimeSpan.FromMinutes(1))
-                .GetProperty("term")
-                .GetInt32()
-        );
-    }
+    public async Task Status_prefers_the_most_complete_response() =>
+        Assert.Same(UnreachableLeader, await FetchAsync(Member(NoLeader), Member(UnreachableLeader)));
 
     [Fact]
-    public void Status_waits_for_an_election()
-    {
-        using var server = new FakeHttpServer(NoLeaderResponse, NoLeaderResponse, HealthyResponse);
-        Assert.Equal(
-            3,
-            ClusterCommand
-                .FetchMostCompleteStatus([server.Address], TimeSpan.FromMinutes(1))
-                .GetProperty("term")
-                .GetInt32()
-        );
-    }
+    public async Task Status_waits_for_an_election() =>
+        Assert.Same(Healthy, await FetchAsync(Member(NoLeader, NoLeader, Healthy)));
 
     [Fact]
-    public void Status_reports_no_leader_after_the_timeout()
+    public async Task Status_reports_no_leader_after_the_timeout() =>
+        Assert.Same(NoLeader, await ClusterCommand.FetchMostCompleteStatusAsync([Member(NoLeader)], TimeSpan.Zero));
+
+    [Fact]
+    public async Task Status_fails_only_if_no_member_answers()
     {
-        using var server = new FakeHttpServer(NoLeaderResponse);
-        Assert.Equal(
-            0,
-            ClusterCommand.FetchMostCompleteStatus([server.Address], TimeSpan.Zero).GetProperty("term").GetInt32()
-        );
+        Assert.Same(Healthy, await FetchAsync(Down, Member(Healthy)));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => FetchAsync(Down, Down));
+
+        static Task<ClusterInfo> Down() => throw new OrdoUnavailableException("No member is reachable.");
     }
+
+    private static Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
+        ClusterCommand.FetchMostCompleteStatusAsync(members, TimeSpan.FromMinutes(1));
+
+    /// <summary>A member that gives these answers in turn. Asking it once more fails the test.</summary>
+    private static Func<Task<ClusterInfo>> Member(params ClusterInfo[] answers)
+    {
+        var remaining = new Queue<ClusterInfo>(answers);
+        return () => Task.FromResult(remaining.Dequeue());
+    }
+
+    private static ClusterInfo CreateStatus(int? leader, long term, string roleOfSecondMember) =>
+        new(
+            Guid.Empty,
+            leader,
+            term,
+            RespondingMemberId: 1,
+            [new(1, "follower", true, 0, ""), new(2, roleOfSecondMember, true, 0, "")]
+        );
 }

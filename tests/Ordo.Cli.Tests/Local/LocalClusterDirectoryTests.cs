@@ -40,7 +40,7 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     public void Directory_of_a_started_cluster_rejects_different_settings()
     {
         OpenDirectory(3, _freeBasePort).Dispose();
-        using (var member = MemberDirectory.Open(Path.Combine(DataPath, "member-3"), new MemberId(3)))
+        using (var member = DataDirectories.Open(Path.Combine(DataPath, "member-3"), new MemberId(3)))
         {
             member.UpdateIdentity(member.Identity with { HasEverStarted = true });
         }

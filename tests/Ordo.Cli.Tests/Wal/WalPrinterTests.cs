@@ -90,6 +90,14 @@ public sealed class WalPrinterTests
     }
 
     [Fact]
+    public void Does_not_report_an_earlier_format_as_corruption()
+    {
+        var output = new StringWriter();
+        new TextWalPrinter(output).Write(new LogErrorItem("wal", 0, new FormatTooOldException("wal", 2, 3)));
+        Assert.Empty(output.ToString());
+    }
+
+    [Fact]
     public void Json_output_has_one_object_per_line()
     {
         var printed = PrintLogToString(CreateDiskWithSampleLog(), output => new JsonWalPrinter(output)).Split('\n');

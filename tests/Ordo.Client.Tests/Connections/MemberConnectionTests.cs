@@ -47,14 +47,7 @@ public sealed class MemberConnectionTests
     public async Task Call_that_reached_the_member_is_reported_as_sent(bool isCanceled)
     {
         await using var member = await FakeMember.StartAsync(new FakeCluster());
-        using var channel = new MemberChannel(
-            new Uri($"http://{member.Address}"),
-            ClientSettings.FromOptions(
-                new OrdoClientOptions(),
-                TimeProvider.System,
-                new ThreadSafeRandom(TestSeed.Get())
-            )
-        );
+        using var channel = CreateChannel(new Uri($"http://{member.Address}"));
         using var cancellationSource = new CancellationTokenSource();
         member.BeforeUnaryCallHook = _ => new TaskCompletionSource().Task;
         member.OnUnaryCallReceived = _ =>
@@ -109,7 +102,7 @@ public sealed class MemberConnectionTests
         for (var i = 0; i < 3; i++)
         {
             var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () => await orders.NextAsync());
-            Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
+            Assert.Equal(OrdoErrorCode.SessionQuotaExceeded, rejected.ErrorCode);
         }
 
         member.UnaryCallErrorSelector = _ => null;
@@ -170,15 +163,17 @@ public sealed class MemberConnectionTests
 
     private static readonly Uri UnreachableAddress = new("http://127.0.0.1:1");
 
-    private static MemberChannel CreateUnreachableChannel() =>
-        new(
-            UnreachableAddress,
-            ClientSettings.FromOptions(
-                new OrdoClientOptions(),
-                TimeProvider.System,
-                new ThreadSafeRandom(TestSeed.Get())
-            )
+    private static MemberChannel CreateUnreachableChannel() => CreateChannel(UnreachableAddress);
+
+    private static MemberChannel CreateChannel(Uri address)
+    {
+        var settings = ClientSettings.FromOptions(
+            new OrdoClientOptions(),
+            TimeProvider.System,
+            new ThreadSafeRandom(TestSeed.Get())
         );
+        return new MemberChannel(new NetworkTransport(settings).Connect(address), settings.Clock);
+    }
 
     private static TimeSpan MillisecondsToTimeSpan(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 }

@@ -278,6 +278,11 @@ internal sealed class FakeMember : IAsyncDisposable
     {
         public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, member.CreateDescribeReply);
+
+        public override Task<ChangeMembersReply> ChangeMembers(
+            ChangeMembersRequest request,
+            ServerCallContext context
+        ) => member.HandleUnaryCallAsync(context, () => new ChangeMembersReply());
     }
 
     private sealed class FakeSequencesService(FakeMember member) : Sequences.SequencesBase
@@ -293,6 +298,14 @@ internal sealed class FakeMember : IAsyncDisposable
                     ? new CloseSessionReply()
                     : throw FakeCluster.CreateRpcException(StatusCode.NotFound, "session-not-found")
             );
+
+        public override Task<NextReply> Next(NextRequest request, ServerCallContext context) =>
+            member.HandleUnaryCallAsync(context, () => new NextReply
+                {
+                    First = 1,
+                    Last = 1,
+                    Step = 1,
+                });
 
         public override Task<Sequence> Create(CreateRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, () =>

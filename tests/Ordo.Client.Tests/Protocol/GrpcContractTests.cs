@@ -25,11 +25,12 @@ public sealed class GrpcContractTests
                 "GetKey",
                 "OpenSession",
                 "CloseSession",
+                "DescribeKey",
             ],
             SequencesReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal(
-            ["Describe", "TransferLeader", "ChangeMembers"],
+            ["Describe", "TransferLeader", "ChangeMembers", "ListQuotas", "Backup >", "ListFences", "ReleaseFence"],
             ClusterReflection.Descriptor.Services.Single().Methods.Select(FormatMethodNameWithStreaming)
         );
         Assert.Equal("ordo.v1", SequencesReflection.Descriptor.Package);

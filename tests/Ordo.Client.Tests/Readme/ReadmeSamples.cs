@@ -134,6 +134,21 @@ internal static class ReadmeSamples
         #endregion
         Assert.Equal(1, offset);
     }
+
+    public static async Task<long?> PublishAtExpectedOffsetAsync(ITopic prices, long lastSeenOffset)
+    {
+        #region ExpectedOffset
+        try
+        {
+            // Succeeds only if nobody has published since the message that this process saw last.
+            return await prices.PublishAsync("EUR 1.09", expectedOffset: lastSeenOffset + 1);
+        }
+        catch (OrdoRejectedException rejected) when (rejected.ErrorCode == OrdoErrorCode.OffsetMismatch)
+        {
+            return null; // Nothing was published. Read the newer messages, and decide again.
+        }
+        #endregion
+    }
 #pragma warning restore CA2016
 
     public static async Task ReadAsConsumerAsync(
@@ -191,5 +206,33 @@ internal static class ReadmeSamples
         await counters.SyncAsync(); // and now it covers everything acknowledged anywhere before
         #endregion
         Assert.Equal((1, 1), (newValue, localValue));
+    }
+
+    public static async Task ArchiveAsync(IOrdoClient client, Func<IReadOnlyList<RegisterEntry>, Task> saveDurably)
+    {
+        #region Registers
+        var invoices = client.GetSequence("invoices");
+        await invoices.ClosePeriodAsync("2025");
+
+        ulong position = 0;
+        await foreach (var page in invoices.ReadRegisterAsync(new RegisterFilter { Period = "2025" }))
+        {
+            await saveDurably(page.Entries);
+            position = page.Position;
+        }
+
+        await invoices.ArchiveAsync(position, "2025"); // rejected if a number was voided after the read
+        #endregion
+    }
+
+    public static async Task AdministerAsync(IOrdoClient client)
+    {
+        #region Administration
+        var token = OrdoAdmin.GenerateToken(); // store it first: the cluster keeps only its hash
+        await client.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, token);
+
+        await using var backup = File.Create("ordo.backup");
+        await client.Admin.BackupAsync(backup);
+        #endregion
     }
 }

@@ -5,8 +5,8 @@ namespace Ordo.Client.Tests.Replicas;
 public sealed class CheckpointSchedulerTests
 {
     [Theory]
-    [InlineData(OrdoErrorCode.QuotaExceeded, true)]
-    [InlineData(OrdoErrorCode.AccessDenied, true)]
+    [InlineData(OrdoErrorCode.TopicQuotaExceeded, true)]
+    [InlineData(OrdoErrorCode.Forbidden, true)]
     [InlineData(OrdoErrorCode.CheckpointOutdated, false)]
     public async Task Permanent_rejection_is_reported_until_a_checkpoint_is_saved(OrdoErrorCode reason, bool isFailure)
     {

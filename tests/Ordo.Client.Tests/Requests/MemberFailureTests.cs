@@ -1,6 +1,5 @@
 using Grpc.Core;
 using Ordo.Client.Tests.Fakes;
-using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
 
@@ -88,39 +87,21 @@ public sealed class MemberFailureTests
         Assert.Equal(0, member.Cluster.GetIssuedIdCount("orders"));
     }
 
-    /// <summary>Such a member does not see the messages of an item: to it, it is a request for ids.</summary>
     [Fact]
-    public async Task Publish_is_retried_and_issues_no_IDs_on_a_member_without_topics()
+    public async Task Publication_that_the_member_finds_invalid_is_rejected_without_a_retry()
     {
-        await using var harness = await ClientHarness.StartAsync(members: 2);
-        var rejections = 0;
-        foreach (var member in harness.FakeMembers)
-        {
-            member.NextIdHandlingSelector = item =>
-                IsPublishItem(item) ? NextIdRequestHandling.ReplyUnavailable : NextIdRequestHandling.Apply;
-            member.NextIdReplyOverride = item =>
-                IsPublishItem(item) && Interlocked.Increment(ref rejections) <= 3
-                    ? FakeCluster.CreateErrorReply(item, StatusCode.InvalidArgument, "invalid")
-                : IsPublishItem(item)
-                    ? new NextItemReply
-                    {
-                        Number = item.Number,
-                        First = 7,
-                        Last = 7,
-                        Step = 1,
-                    }
-                : null;
-        }
+        await using var harness = await ClientHarness.StartAsync();
+        var member = harness.FakeMembers[0];
+        member.NextIdHandlingSelector = _ => NextIdRequestHandling.Drop;
+        member.NextIdReplyOverride = item => FakeCluster.CreateErrorReply(item, StatusCode.InvalidArgument, "invalid");
 
-        Assert.Equal(
-            7,
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness
                 .Client.GetTopic("news")
                 .PublishAsync("hello", cancellationToken: TestContext.Current.CancellationToken)
         );
-        Assert.Equal(0, harness.Cluster.GetIssuedIdCount("news"));
-
-        static bool IsPublishItem(NextItem item) => item.Count > 100_000;
+        Assert.Equal(OrdoErrorCode.InvalidRequest, rejected.ErrorCode);
+        Assert.Single(member.RequestCountsPerReceivedFrame);
     }
 
     [Fact]

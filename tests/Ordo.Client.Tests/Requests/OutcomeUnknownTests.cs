@@ -41,7 +41,7 @@ public sealed class OutcomeUnknownTests
         var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
             await harness.Client.GetSequence("orders").NextAsync()
         );
-        Assert.Equal(OrdoErrorCode.QuotaExceeded, rejected.ErrorCode);
+        Assert.Equal(OrdoErrorCode.KeyQuotaExceeded, rejected.ErrorCode);
     }
 
     [Fact]

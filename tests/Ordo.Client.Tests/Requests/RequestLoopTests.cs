@@ -132,6 +132,7 @@ public sealed class RequestLoopTests
             null!,
             1,
             payload: null,
+            expectedOffset: null,
             idempotencyKey: null,
             mustExist: false,
             now,
@@ -215,7 +216,7 @@ public sealed class RequestLoopTests
 
         // NextAsync is bypassed because it returns an ordinary task while another test listens to the telemetry.
         var request = harness.Client.EnqueueNextIdRequest(
-            (RemoteSequence)orders,
+            (SequenceHandle)orders,
             1,
             idempotencyKey: null,
             CancellationToken.None

@@ -104,7 +104,7 @@ public sealed class ConcurrentClientTests
             _pendingRequests.Remove((memberId, callback));
             if (callback.Result is { } result)
             {
-                _issuedIds.Add(result.FirstIdOrOffset);
+                _issuedIds.Add(result.GetPayload<IssuedIds>().FirstId);
             }
 
             _unavailableFailureCount += callback.Failure?.Kind == FailureKind.Unavailable ? 1 : 0;

@@ -1,6 +1,8 @@
 using Ordo.Primitives;
 using Ordo.Raft;
+using Ordo.Simulation;
 using Ordo.StateMachine;
+using Ordo.StateMachine.Tests;
 
 namespace Ordo.Replication.Tests;
 
@@ -25,9 +27,15 @@ public sealed class MemberTests
 
         Assert.Equal(
             Enumerable.Range(1, 30).Select(i => (long)i),
-            callbacks.Select(callback => callback.Result!.Value.FirstIdOrOffset)
+            callbacks.Select(callback => callback.Result!.Value.Ids.FirstId)
         );
-        Assert.All([1, 2, 3], id => Assert.InRange(cluster[new MemberId(id)].GetInfo().IssuedIdCount, 28, 30));
+        Assert.All([1, 2, 3], id =>
+            Assert.InRange(
+                cluster.EventsByMember[new MemberId(id)].Delivered.OfType<IdsIssued>().Sum(issued => issued.Count),
+                28,
+                30
+            )
+        );
     }
 
     [Fact]
@@ -41,7 +49,7 @@ public sealed class MemberTests
         cluster.RunUntil(() => callbacks.All(callback => callback.Result is not null));
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (long)i),
-            callbacks.Select(callback => callback.Result!.Value.FirstIdOrOffset)
+            callbacks.Select(callback => callback.Result!.Value.Ids.FirstId)
         );
     }
 
@@ -71,7 +79,7 @@ public sealed class MemberTests
         cluster.RunFor(1500);
         var last = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
         cluster.RunUntil(() => last.Result is not null);
-        Assert.Equal(3, last.Result!.Value.FirstIdOrOffset);
+        Assert.Equal(3, last.Result!.Value.Ids.FirstId);
     }
 
     [Fact]
@@ -88,10 +96,10 @@ public sealed class MemberTests
         cluster.EnqueueInput(new MemberId(2), new PeerDisconnectedInput(oldLeader));
         cluster.EnqueueInput(new MemberId(3), new PeerDisconnectedInput(oldLeader));
         cluster.RunUntil(() => callback.Result is not null);
-        Assert.Equal(1, callback.Result!.Value.FirstIdOrOffset);
+        Assert.Equal(1, callback.Result!.Value.Ids.FirstId);
         var second = cluster.SubmitCommand(follower, NextIdCommand);
         cluster.RunUntil(() => second.Result is not null);
-        Assert.Equal(2, second.Result!.Value.FirstIdOrOffset);
+        Assert.Equal(2, second.Result!.Value.Ids.FirstId);
     }
 
     [Fact]
@@ -108,7 +116,7 @@ public sealed class MemberTests
         Assert.True(cluster[victim].Incarnation > incarnation);
         var after = cluster.SubmitCommand(victim, NextIdCommand);
         cluster.RunUntil(() => after.Result is not null);
-        Assert.Equal(2, after.Result!.Value.FirstIdOrOffset);
+        Assert.Equal(2, after.Result!.Value.Ids.FirstId);
     }
 
     [Fact]
@@ -151,7 +159,7 @@ public sealed class MemberTests
         Assert.Equal(cluster[cluster.LeaderId].State.Hash, cluster[laggingFollower].State.Hash);
         var retry = cluster.SubmitCommand(laggingFollower, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => retry.Result is not null);
-        Assert.Equal(original.Result!.Value.FirstIdOrOffset, retry.Result!.Value.FirstIdOrOffset);
+        Assert.Equal(original.Result!.Value.Ids.FirstId, retry.Result!.Value.Ids.FirstId);
         Assert.True(retry.Result!.Value.IsReplayed);
     }
 
@@ -220,63 +228,66 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Publish_is_unavailable_until_all_members_support_topics()
+    public void Command_is_unavailable_until_all_members_support_its_feature_level()
     {
         var cluster = StartClusterWithLeader();
-        var (publisher, others) = (cluster.FirstFollowerId, GetOtherMemberIds(cluster.FirstFollowerId));
+        var (member, others) = (cluster.FirstFollowerId, GetOtherMemberIds(cluster.FirstFollowerId));
         var last = cluster[cluster.LeaderId].Raft.LastIndex;
-        AssertUnavailable($"Member {others[0]} was not seen since this one has started.");
-        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[0]);
-        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.Initial, others[1]);
-        AssertUnavailable($"Member {others[1]} runs a version that knows no topics.");
+        AssertUnavailable($"member {others[0]} has not connected since this member started.");
+        EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[0]);
+        EnqueueHandshakesWithFeatureLevel(cluster, member, FeatureLevel.Initial, others[1]);
+        AssertUnavailable($"member {others[1]} does not support it.");
         Assert.Equal(last, cluster[cluster.LeaderId].Raft.LastIndex);
 
-        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, others[1]); // It was updated, and has greeted again.
-        var published = cluster.SubmitCommand(publisher, PublishNewsCommand);
-        cluster.RunUntil(() => published.Result is not null);
-        Assert.Equal(1, published.Result!.Value.FirstIdOrOffset);
+        EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[1]); // It was updated, and has greeted again.
+        var incremented = cluster.SubmitCommand(member, new IncrementCounterCommand());
+        cluster.RunUntil(() => incremented.Result is not null);
+        Assert.Equal(1, incremented.Result!.Value.GetPayload<CounterValue>().Value);
 
         void AssertUnavailable(string reason)
         {
-            var failed = cluster.SubmitCommand(publisher, PublishNewsCommand);
+            var failed = cluster.SubmitCommand(member, new IncrementCounterCommand());
             cluster.RunUntil(() => failed.Failure is not null);
             Assert.Equal(FailureKind.Unavailable, failed.Failure!.Value.Kind);
-            Assert.StartsWith(reason, failed.Failure!.Value.Reason, StringComparison.Ordinal);
+            Assert.StartsWith(
+                $"This request requires feature level 2, but {reason}",
+                failed.Failure!.Value.Reason,
+                StringComparison.Ordinal
+            );
         }
     }
 
     [Fact]
-    public void Feature_level_is_raised_once_for_many_publishes_and_survives_a_restart()
+    public void Feature_level_is_raised_once_for_many_commands_and_survives_a_restart()
     {
         var cluster = StartClusterWithLeader();
-        var publisher = cluster.FirstFollowerId;
-        EnqueueHandshakesWithFeatureLevel(cluster, publisher, FeatureLevel.MaxSupported, GetOtherMemberIds(publisher));
-        var published = Enumerable
+        var member = cluster.FirstFollowerId;
+        EnqueueHandshakesWithFeatureLevel(
+            cluster,
+            member,
+            CounterModule.RequiredFeatureLevel,
+            GetOtherMemberIds(member)
+        );
+        var incremented = Enumerable
             .Range(0, 100)
-            .Select(_ => cluster.SubmitCommand(publisher, PublishNewsCommand))
+            .Select(_ => cluster.SubmitCommand(member, new IncrementCounterCommand()))
             .ToList();
-        cluster.RunUntil(() => published.All(callback => callback.Result is not null));
+        cluster.RunUntil(() => incremented.All(callback => callback.Result is not null));
         Assert.Equal(
             Enumerable.Range(1, 100).Select(i => (long)i),
-            published.Select(callback => callback.Result!.Value.FirstIdOrOffset)
+            incremented.Select(callback => callback.Result!.Value.GetPayload<CounterValue>().Value)
         );
-        Assert.Equal(101UL, cluster[publisher].State.Position);
+        Assert.Equal(101UL, cluster[member].State.Position);
 
-        cluster.KillMemberWithPowerLoss(publisher);
-        cluster.StartMember(publisher);
-        Assert.Equal(FeatureLevel.Topics, cluster[publisher].State.ClusterFeatureLevel.Current);
+        cluster.KillMemberWithPowerLoss(member);
+        cluster.StartMember(member);
+        Assert.Equal(CounterModule.RequiredFeatureLevel, cluster[member].State.ClusterFeatureLevel);
     }
 
     [Fact]
     public void Followers_apply_a_publish_without_waiting_for_a_heartbeat()
     {
         var cluster = StartClusterWithLeader();
-        EnqueueHandshakesWithFeatureLevel(
-            cluster,
-            cluster.LeaderId,
-            FeatureLevel.MaxSupported,
-            GetOtherMemberIds(cluster.LeaderId)
-        );
         for (var message = 1; message <= 3; message++)
         {
             var published = cluster.SubmitCommand(cluster.LeaderId, PublishNewsCommand);
@@ -315,7 +326,7 @@ public sealed class MemberTests
             new NextIdsCommand("orders", IdempotencyKey: "order-1")
         );
         cluster.RunUntil(() => retry.Result is not null);
-        Assert.Equal((1, true), (retry.Result!.Value.FirstIdOrOffset, retry.Result!.Value.IsReplayed));
+        Assert.Equal((1, true), (retry.Result!.Value.Ids.FirstId, retry.Result!.Value.IsReplayed));
         Assert.InRange(
             cluster[cluster.LeaderId].State.ClusterTimeMs - ThreeMemberCluster.StartUnixMs,
             0,

@@ -18,21 +18,10 @@ public sealed class ReconfigurationTests
         [.. _cluster.Configuration.Members.Select(entry => entry.Id).Where(id => id != _cluster.LeaderId)];
 
     [Fact]
-    public void Change_requires_support_from_all_remaining_members()
+    public void Removes_a_member()
     {
         var (remaining, removed) = (FollowerIds[0], FollowerIds[1]);
-        Assert.Contains(
-            $"Member {remaining} was not seen",
-            RequestChangeAndGetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
-            StringComparison.Ordinal
-        );
-        SendHandshakeToLeader(remaining, FeatureLevel.Topics);
-        Assert.Contains(
-            $"Member {remaining} runs a version whose members cannot change",
-            RequestChangeAndGetRejectionReason(new MembershipChange.RemoveMember(removed.Value)),
-            StringComparison.Ordinal
-        );
-        SendHandshakeToLeader(remaining, FeatureLevel.MembershipChanges);
+        SendHandshakeToLeader(remaining);
         Assert.Null(RequestMembershipChange(new MembershipChange.RemoveMember(removed.Value)).Failure);
         Assert.Equal(2, _cluster[_cluster.LeaderId].Configuration.Members.Count);
     }
@@ -40,7 +29,7 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Rejects_a_change_that_would_lose_the_quorum()
     {
-        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other));
         var unreachable = FollowerIds[0];
         _cluster.IsolatedMemberIds.Add(unreachable);
         _cluster.RunFor(2500);
@@ -61,7 +50,7 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Follower_redirects_to_the_leader_and_a_concurrent_change_fails()
     {
-        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other));
         var callback = new ResultRecordingCallback();
         _cluster.EnqueueInput(
             _cluster.FirstFollowerId,
@@ -96,7 +85,7 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Pending_change_fails_as_outcome_unknown_when_the_leader_changes()
     {
-        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MembershipChanges));
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other));
         var (leader, callback) = (_cluster.LeaderId, new ResultRecordingCallback());
         _cluster.ShouldInterceptMessage = _ => true; // Nothing arrives any more.
         _cluster.EnqueueInput(
@@ -119,18 +108,18 @@ public sealed class ReconfigurationTests
     [Fact]
     public void Only_one_corrupt_member_is_replaced_automatically_at_a_time()
     {
-        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other, FeatureLevel.MaxSupported));
+        Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other));
         var (leader, first, second) = (_cluster.LeaderId, FollowerIds[0], FollowerIds[1]);
         _cluster.IsolatedMemberIds.Add(first);
-        SendHandshakeToLeader(first, FeatureLevel.MaxSupported, isCorrupt: true);
+        SendHandshakeToLeader(first, isCorrupt: true);
         _cluster.RunUntil(() => _cluster[leader].Configuration[first.Value]!.IsWaitingToJoin);
 
-        SendHandshakeToLeader(second, FeatureLevel.MaxSupported, isCorrupt: true);
+        SendHandshakeToLeader(second, isCorrupt: true);
         _cluster.RunFor(1500);
         Assert.False(_cluster[leader].Configuration[second.Value]!.IsWaitingToJoin); // What the first one had is nowhere else.
     }
 
-    private void SendHandshakeToLeader(MemberId member, int level, bool isCorrupt = false) =>
+    private void SendHandshakeToLeader(MemberId member, bool isCorrupt = false) =>
         _cluster.EnqueueInput(
             _cluster.LeaderId,
             new HandshakeReceivedInput(
@@ -139,7 +128,6 @@ public sealed class ReconfigurationTests
                     _cluster.LeaderId,
                     _cluster.Configuration[member.Value]!.DirectoryId,
                     _cluster.Configuration,
-                    MaxFeatureLevel: level,
                     IsSenderDirectoryCorrupt: isCorrupt
                 )
             )

@@ -1,6 +1,7 @@
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication.Wire;
+using Ordo.Simulation;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
@@ -15,11 +16,19 @@ internal sealed class ResultRecordingCallback : ICommandCallback, IStateReadCall
 
     public ulong? StatePositionAtRead { get; private set; }
 
-    public void OnCompleted(in CommandResult result) => Result = result;
+    public void OnCompleted(in CommandResult result, ulong position) => Result = result;
 
     public void OnFailed(in Failure failure) => Failure = failure;
 
-    public void OnReadReady(OrdoState state) => StatePositionAtRead = state.Position;
+    public void OnReadReady(IStateView state) => StatePositionAtRead = state.Position;
+}
+
+/// <summary>Keeps the events that a member has delivered.</summary>
+internal sealed class EventRecordingListener : IStateListener
+{
+    public List<StateEvent> Delivered { get; } = [];
+
+    public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state) => Delivered.AddRange(events);
 }
 
 /// <summary>
@@ -92,6 +101,9 @@ internal sealed class ThreeMemberCluster
     /// <summary>How many snapshots all members together have taken.</summary>
     public int TotalSnapshotsTaken { get; private set; }
 
+    public Dictionary<MemberId, EventRecordingListener> EventsByMember { get; } =
+        MemberIds.ToDictionary(id => id, _ => new EventRecordingListener());
+
     public List<PeerMessage> InterceptedMessages { get; } = [];
 
     public Member this[MemberId id] => _runningMembers[id].Member;
@@ -110,7 +122,13 @@ internal sealed class ThreeMemberCluster
 
     public void StartMember(MemberId id)
     {
-        var storage = MemberStorage.Open(_disks[id], new StorageIdentity(_clusterId, id), new WalOptions(), random: 0);
+        var storage = MemberStorage.Open(
+            _disks[id],
+            new StorageIdentity(_clusterId, id),
+            new WalOptions(),
+            random: 0,
+            modules: CounterModule.Modules
+        );
         while (!storage.PreallocateSpareSegment()) { }
 
         var options = new MemberOptions
@@ -245,10 +263,7 @@ internal sealed class ThreeMemberCluster
             }
         }
 
-        effects.CommandResults.ForEach(completion => completion.Callback.OnCompleted(completion.Result));
-        effects.CommandFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
-        effects.ReadsToRun.ForEach(callback => callback.OnReadReady(running.Member.State));
-        effects.ReadFailures.ForEach(completion => completion.Callback.OnFailed(completion.Failure));
+        effects.InvokeCallbacks(running.Member.State, EventsByMember[id]);
     }
 
     private void PersistRecord(MemberId id, MemberStorage storage, MemberEffects effects)

@@ -7,8 +7,6 @@ public sealed class AccessControlTests
 
     private readonly StateMachineDriver _driver = new();
 
-    public AccessControlTests() => _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MembershipChanges));
-
     [Fact]
     public void Last_admin_cannot_be_removed_and_first_user_must_be_an_admin()
     {
@@ -19,7 +17,7 @@ public sealed class AccessControlTests
         Assert.Equal(CommandStatus.Ok, SetUserAccessRules("boss", AdminRules).Status);
         Assert.Equal(CommandStatus.Ok, SetUserAccessRules("shop", new AccessRule(Permission.Write, "shop.")).Status);
         Assert.Equal(CommandStatus.NoAdminRemaining, SetUserAccessRules("boss").Status);
-        Assert.Equal(CommandStatus.NotFound, SetUserAccessRules("nobody").Status);
+        Assert.Equal(CommandStatus.UserNotFound, SetUserAccessRules("nobody").Status);
         Assert.Equal(["boss", "shop"], _driver.State.AccessControl.Users.Select(user => user.Name));
     }
 
@@ -28,7 +26,10 @@ public sealed class AccessControlTests
     {
         SetUserAccessRules("boss", AdminRules);
         Assert.True(
-            _driver.Apply(new SetAccessCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true)).AlreadyExisted
+            _driver
+                .Apply(new SetAccessCommand("admin", new byte[32], AdminRules, OnlyIfNoUsers: true))
+                .GetPayload<ChangedUser>()
+                .AlreadyExisted
         );
         Assert.Equal("boss", Assert.Single(_driver.State.AccessControl.Users).Name);
     }

@@ -47,51 +47,55 @@ public sealed class CommandCodecTests
     public void Encoding_matches_the_documented_format()
     {
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "05" + "01" + "016B",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "05" + "01" + "016B",
             new NextIdsCommand("a", 5, true, "k")
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "01" + "0161" + "01" + "00" + "00",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "01" + "0161" + "01" + "00" + "00",
             new NextIdsCommand("a", 1, false)
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "0A" + "02" + "E807",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "02" + "0161" + "0A" + "02" + "E807",
             new CreateSequenceCommand("a", 10, 2, 1000)
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "02" + "0161" + "00" + "01" + "00",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "02" + "0161" + "00" + "01" + "00",
             new CreateSequenceCommand("a", 0)
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "03" + "0161",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "03" + "0161",
             new RemoveSequenceCommand("a")
         );
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "04" + "0161" + "E807",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "04" + "0161" + "E807",
             new SetKeyRetentionCommand("a", 1000)
         );
-        AssertEncodesToHexAndDecodesBack("01" + "02" + "03" + "E807" + "00" + "10", new OpenSessionCommand());
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "01070605" + "11" + "07",
+            "01" + "02" + "03" + "E807" + "00" + "00" + "10" + "00",
+            new OpenSessionCommand()
+        );
+        AssertEncodesToHexAndDecodesBack(
+            "01" + "02" + "03" + "E807" + "00" + "01070605" + "11" + "00" + "07",
             new CloseSessionCommand(7),
             new SessionRequestId(7, 6, 5)
         );
     }
 
     [Fact]
-    public void Level_2_encoding_matches_the_documented_format()
+    public void Topic_command_encoding_matches_the_documented_format()
     {
         AssertEncodesToHexAndDecodesBack(
-            "01" + "02" + "03" + "E807" + "00" + "20" + "02",
-            new RaiseFeatureLevelCommand(2)
+            "01" + "02" + "03" + "E807" + "00" + "00" + "20" + "00" + "01",
+            new RaiseFeatureLevelCommand(1)
         );
         AssertTopicCommandEncoding(
-            "30" + "0161" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
+            "30" + "0161" + "07" + "01" + "016B" + "02" + "0174" + "03010203" + "00" + "00",
             new PublishCommand(
                 "a",
                 [new MessageContent(new byte[] { 1, 2, 3 }, "t"), new MessageContent(default)],
                 true,
-                "k"
+                "k",
+                ExpectedOffset: 7
             )
         );
         AssertTopicCommandEncoding(
@@ -116,23 +120,22 @@ public sealed class CommandCodecTests
 
     [Theory]
     [InlineData(PrincipalKind.System, 0, "00")]
-    [InlineData(PrincipalKind.Anonymous, 0, "04")]
-    [InlineData(PrincipalKind.Token, 9, "0809")]
-    [InlineData(PrincipalKind.Certificate, 9, "0C09")]
+    [InlineData(PrincipalKind.Anonymous, 0, "02")]
+    [InlineData(PrincipalKind.Token, 9, "0409")]
+    [InlineData(PrincipalKind.Certificate, 9, "0609")]
     public void Principal_encoding_matches_the_documented_format(PrincipalKind kind, ulong id, string hex)
     {
         var origin = new Origin(new MemberId(1), 2, 3);
         var command = new SetQuotasCommand(new Quotas(5, 6), OnlyIfLower: true);
         var envelope = new CommandEnvelope(origin, 0, null, command, Principal: new Principal(kind, id));
-        Assert.Equal("01020300" + hex + "60050601", Convert.ToHexString(Encode(envelope)));
+        Assert.Equal("0102030000" + hex + "6000050601", Convert.ToHexString(Encode(envelope)));
     }
 
     [Fact]
     public void Front_end_and_state_machine_authorize_the_same_name() =>
         Prop.ForAll(CommandGenerators.EnvelopeGenerator.ToArbitrary(), envelope =>
-                EncodedCommand.TryRead(Encode(envelope), out var encoded)
-                && System.Text.Encoding.ASCII.GetString(encoded.SequenceOrTopicName)
-                    == CommandPermissions.GetRequiredPermissionAndTarget(envelope.Command).Name
+                EncodedCommand.TryRead(Encode(envelope), OrdoModules.Default, out var encoded)
+                && System.Text.Encoding.ASCII.GetString(encoded.TargetName) == envelope.Command.TargetName
             )
             .CheckWithTestSeed();
 
@@ -156,8 +159,9 @@ public sealed class CommandCodecTests
         AssertEncodeThrows(origin, 0, null, new CreateSequenceCommand("a", IdempotencyKeyRetentionMs: 0));
         AssertEncodeThrows(origin, 0, null, new SetKeyRetentionCommand("a", 999));
         AssertEncodeThrows(origin, 0, null, new CloseSessionCommand(0));
-        AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(1));
-        AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported + 1));
+        AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(0));
+        AssertEncodeThrows(origin, 0, null, new RaiseFeatureLevelCommand(256));
+        AssertEncodeThrows(origin, 0, null, new PublishCommand("a", [new MessageContent(default)], ExpectedOffset: 0));
         AssertEncodeThrows(origin, 0, null, new PublishCommand("a", []));
         AssertEncodeThrows(
             origin,
@@ -188,39 +192,38 @@ public sealed class CommandCodecTests
     }
 
     [Theory]
-    [InlineData("00020300" + "00" + "10")] // member 0
-    [InlineData("80020203" + "00" + "00" + "10")] // member 256
-    [InlineData("01000300" + "00" + "10")] // boot 0
-    [InlineData("01020000" + "00" + "10")] // number 0
-    [InlineData("010203FFFFFFFFFFFFFFFFFF01" + "00" + "10")] // time outside
-    [InlineData("01020300" + "1009" + "10")] // a flag that is none
-    [InlineData("01020300" + "01000101" + "10")] // session 0
-    [InlineData("01020300" + "01010102" + "10")] // lowest awaited above the number
-    [InlineData("01020300" + "00" + "00")] // kind 0
-    [InlineData("01020300" + "00" + "12")] // unknown kind
-    [InlineData("01020300" + "00" + "11" + "00")] // close session 0
-    [InlineData("01020300" + "00" + "01" + "00" + "01" + "00" + "00")] // no name
-    [InlineData("01020300" + "00" + "01" + "0120" + "01" + "00" + "00")] // a space as name
-    [InlineData("01020300" + "00" + "01" + "01C3" + "01" + "00" + "00")] // not ASCII
-    [InlineData("01020300" + "00" + "01" + "0161" + "00" + "00" + "00")] // count 0
-    [InlineData("01020300" + "00" + "01" + "0161" + "A18D06" + "00" + "00")] // count 100 001
-    [InlineData("01020300" + "00" + "01" + "0161" + "01" + "02" + "00")] // create neither 0 nor 1
-    [InlineData("01020300" + "00" + "01" + "0161" + "01" + "00" + "0120")] // a space as key
-    [InlineData("01020300" + "00" + "02" + "0161" + "FFFFFFFFFFFFFFFFFF01" + "01" + "00")] // start above 2^63 - 1
-    [InlineData("01020300" + "00" + "02" + "0161" + "00" + "00" + "00")] // step 0
-    [InlineData("01020300" + "00" + "02" + "0161" + "00" + "8194EBDC03" + "00")] // step 1 000 000 001
-    [InlineData("01020300" + "00" + "02" + "0161" + "00" + "01" + "01")] // keys kept 1 ms
-    [InlineData("01020300" + "00" + "04" + "0161" + "00")] // keys kept 0 ms
-    [InlineData("01020300" + "00" + "20" + "01")] // the first level
-    [InlineData("01020300" + "00" + "20" + "06")] // a level that nobody knows
-    [InlineData("01020300" + "00" + "32" + "0161")] // a topic's command without what its member added
-    [InlineData("01020300" + "0200" + "10")] // a session's command with it
-    [InlineData("01020300" + "0200" + "37" + "0161")] // an unknown kind
-    [InlineData("01020300" + "0200" + "30" + "0161" + "01" + "00" + "00")] // no message
-    [InlineData("01020300" + "0200" + "30" + "0161" + "01" + "00" + "02" + "00" + "00")] // one message of two
-    [InlineData("01020300" + "0200" + "30" + "0161" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
-    [InlineData("01020300" + "0200" + "33" + "0161" + "00" + "01" + "00")] // a reader without a name
-    [InlineData("01020300" + "0200" + "34" + "0161" + "00")] // offset 0
+    [InlineData("0002030000" + "00" + "1000")] // member 0
+    [InlineData("80020203" + "0000" + "00" + "1000")] // member 256
+    [InlineData("0100030000" + "00" + "1000")] // boot 0
+    [InlineData("0102000000" + "00" + "1000")] // number 0
+    [InlineData("010203FFFFFFFFFFFFFFFFFF0100" + "00" + "1000")] // time outside
+    [InlineData("0102030000" + "08" + "1000")] // a flag that is none
+    [InlineData("0102030000" + "01000101" + "1000")] // session 0
+    [InlineData("0102030000" + "01010102" + "1000")] // lowest awaited above the number
+    [InlineData("0102030000" + "00" + "0000")] // kind 0
+    [InlineData("0102030000" + "00" + "1200")] // unknown kind
+    [InlineData("0102030000" + "00" + "1100" + "00")] // close session 0
+    [InlineData("0102030000" + "00" + "01" + "00" + "01" + "00" + "00")] // no name
+    [InlineData("0102030000" + "00" + "01" + "0120" + "01" + "00" + "00")] // a space as name
+    [InlineData("0102030000" + "00" + "01" + "01C3" + "01" + "00" + "00")] // not ASCII
+    [InlineData("0102030000" + "00" + "01" + "0161" + "00" + "00" + "00")] // count 0
+    [InlineData("0102030000" + "00" + "01" + "0161" + "A18D06" + "00" + "00")] // count 100 001
+    [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "02" + "00")] // create neither 0 nor 1
+    [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "00" + "0120")] // a space as key
+    [InlineData("0102030000" + "00" + "02" + "0161" + "FFFFFFFFFFFFFFFFFF01" + "01" + "00")] // start above 2^63 - 1
+    [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "00" + "00")] // step 0
+    [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "8194EBDC03" + "00")] // step 1 000 000 001
+    [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "01" + "01")] // keys kept 1 ms
+    [InlineData("0102030000" + "00" + "04" + "0161" + "00")] // keys kept 0 ms
+    [InlineData("0102030000" + "00" + "2000" + "00")] // level 0
+    [InlineData("0102030000" + "00" + "2000" + "02")] // a level that nobody knows
+    [InlineData("0102030000" + "00" + "37" + "0161")] // an unknown kind
+    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "00")] // no message
+    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "02" + "00" + "00")] // one message of two
+    [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
+    [InlineData("0102030000" + "00" + "33" + "0161" + "00" + "01" + "00" + "00")] // a reader without a name
+    [InlineData("0102030000" + "00" + "34" + "0161" + "00" + "00")] // offset 0
+    [InlineData("0102030000" + "00" + "10" + "0161")] // a target name on a command that has none
     public void Rejects_malformed_bytes(string hex) =>
         Assert.False(CommandCodec.TryRead(Convert.FromHexString(hex), out _));
 
@@ -253,7 +256,7 @@ public sealed class CommandCodecTests
     {
         var envelope = new CommandEnvelope(new Origin(new MemberId(1), 2, 3), 1000, null, command, WallClockMs: 2000);
         var bytes = Encode(envelope);
-        Assert.Equal("01" + "02" + "03" + "E807" + "02" + "D00F" + hex, Convert.ToHexString(bytes));
+        Assert.Equal("01" + "02" + "03" + "E807" + "D00F" + "00" + hex, Convert.ToHexString(bytes));
         Assert.True(CommandCodec.TryRead(bytes, out var decoded) && HaveSameTypeAndEncoding(decoded, envelope));
     }
 

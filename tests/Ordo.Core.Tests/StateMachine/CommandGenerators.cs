@@ -25,8 +25,7 @@ internal static class CommandGenerators
             ? new SessionRequestId(NextPositiveUInt64(random), lowestPending + (ulong)random.Next(2000), lowestPending)
             : null;
         var command = NextCommand(random);
-        var wallClockMs =
-            command.RequiredFeatureLevel > FeatureLevel.Initial ? random.NextInRange(0, CommandCodec.MaxUnixTimeMs) : 0;
+        var wallClockMs = random.NextInRange(0, CommandCodec.MaxUnixTimeMs);
         var kind = (PrincipalKind)random.Next(4);
         var principal = new Principal(kind, kind >= PrincipalKind.Token ? NextPositiveUInt64(random) : 0);
         var timeMs = random.NextInRange(0, CommandCodec.MaxUnixTimeMs);
@@ -88,7 +87,7 @@ internal static class CommandGenerators
             ),
             4 => new OpenSessionCommand(),
             5 => new CloseSessionCommand(NextPositiveUInt64(random)),
-            6 => new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported),
+            6 => new RaiseFeatureLevelCommand(OrdoModules.MaxFeatureLevel),
             7 => new SetTopicCommand(
                 NextName(random),
                 new TopicRetention(
@@ -184,7 +183,8 @@ internal static class CommandGenerators
                         )),
                 ],
                 random.NextBool(0.5),
-                random.NextBool(0.5) ? NextIdempotencyKey(random) : null
+                random.NextBool(0.5) ? NextIdempotencyKey(random) : null,
+                random.NextBool(0.5) ? NextPositiveInt64(random) : null
             ),
         };
 

@@ -19,8 +19,8 @@ public sealed class IdempotencyKeyTests
 
         var retry = _driver.NextIds(count: 3, key: "k");
 
-        Assert.Equal((1, 3, false), (first.FirstIdOrOffset, first.LastIdOrOffset, first.IsReplayed));
-        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, retry);
+        Assert.Equal((1, 3, false), (first.Ids.FirstId, first.Ids.LastId, first.IsReplayed));
+        Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, retry);
         Assert.Equal(4, _driver.GetSequence().LastId);
     }
 
@@ -32,8 +32,8 @@ public sealed class IdempotencyKeyTests
         var otherCreate = _driver.NextIds(count: 3, create: false, key: "k");
 
         Assert.Equal(
-            (CommandStatus.IdempotencyKeyReused, first.IdempotencyKeyExpiresAtMs),
-            (otherCount.Status, otherCount.IdempotencyKeyExpiresAtMs)
+            (CommandStatus.IdempotencyKeyReused, first.Ids.KeyExpiresAtMs),
+            (otherCount.Status, otherCount.GetPayload<ReusedIdempotencyKey>().ExpiresAtMs)
         );
         Assert.Equal(CommandStatus.IdempotencyKeyReused, otherCreate.Status);
         Assert.Equal(3, _driver.GetSequence().LastId);
@@ -45,7 +45,7 @@ public sealed class IdempotencyKeyTests
         _driver.NextIds("a", key: "k");
         Assert.Equal(
             (1, false),
-            (_driver.NextIds("b", key: "k").FirstIdOrOffset, _driver.NextIds("c", key: "k").IsReplayed)
+            (_driver.NextIds("b", key: "k").Ids.FirstId, _driver.NextIds("c", key: "k").IsReplayed)
         );
         Assert.Equal(3, _driver.State.IdempotencyKeyCount);
     }
@@ -53,7 +53,7 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public void Key_expires_after_exactly_7_days_of_log_time()
     {
-        var expiresAtMs = _driver.NextIds(key: "k").IdempotencyKeyExpiresAtMs;
+        var expiresAtMs = _driver.NextIds(key: "k").Ids.KeyExpiresAtMs;
         Assert.Equal(_driver.ClusterTimeMs + (7 * StateMachineDriver.DayMs), expiresAtMs);
 
         _driver.ClusterTimeMs = expiresAtMs - 1;
@@ -61,7 +61,7 @@ public sealed class IdempotencyKeyTests
         Assert.True(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.ClusterTimeMs, out _));
 
         _driver.ClusterTimeMs = expiresAtMs;
-        Assert.Equal((2, false), (_driver.NextIds(key: "k").FirstIdOrOffset, _driver.NextIds().IsReplayed));
+        Assert.Equal((2, false), (_driver.NextIds(key: "k").Ids.FirstId, _driver.NextIds().IsReplayed));
     }
 
     [Fact]
@@ -78,18 +78,18 @@ public sealed class IdempotencyKeyTests
     [Fact]
     public void Changed_retention_applies_only_to_new_keys()
     {
-        var earlierExpiryMs = _driver.NextIds(key: "before").IdempotencyKeyExpiresAtMs;
+        var earlierExpiryMs = _driver.NextIds(key: "before").Ids.KeyExpiresAtMs;
         var result = _driver.Apply(new SetKeyRetentionCommand("a", 30 * StateMachineDriver.DayMs));
-        var laterExpiryMs = _driver.NextIds(key: "after").IdempotencyKeyExpiresAtMs;
+        var laterExpiryMs = _driver.NextIds(key: "after").Ids.KeyExpiresAtMs;
 
         Assert.Equal(
             (CommandStatus.Ok, 1, 1, 1, 30 * StateMachineDriver.DayMs),
             (
                 result.Status,
-                result.SequenceStart,
-                result.SequenceStep,
-                result.LastIdOrOffset,
-                result.IdempotencyKeyRetentionMs
+                result.Settings.StartId,
+                result.Settings.Step,
+                result.Settings.LastId,
+                result.Settings.KeyRetentionMs
             )
         );
         Assert.Equal(
@@ -100,22 +100,22 @@ public sealed class IdempotencyKeyTests
             (earlierExpiryMs, laterExpiryMs)
         );
         Assert.Equal(30 * StateMachineDriver.DayMs, _driver.GetSequence().IdempotencyKeyRetentionMs);
-        Assert.Equal(CommandStatus.NotFound, _driver.Apply(new SetKeyRetentionCommand("b", 1000)).Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, _driver.Apply(new SetKeyRetentionCommand("b", 1000)).Status);
     }
 
     [Fact]
     public void Keys_expire_in_creation_order_after_retention_is_shortened()
     {
-        var earlierExpiryMs = _driver.NextIds(key: "before").IdempotencyKeyExpiresAtMs;
+        var earlierExpiryMs = _driver.NextIds(key: "before").Ids.KeyExpiresAtMs;
         _driver.Apply(new SetKeyRetentionCommand("a", 1000));
         _driver.ClusterTimeMs += 10;
-        Assert.Equal(earlierExpiryMs, _driver.NextIds(key: "after").IdempotencyKeyExpiresAtMs);
+        Assert.Equal(earlierExpiryMs, _driver.NextIds(key: "after").Ids.KeyExpiresAtMs);
         Assert.Equal(_driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()).Hash);
 
         _driver.ClusterTimeMs = earlierExpiryMs - 1;
         Assert.True(_driver.NextIds(key: "after").IsReplayed);
         _driver.ClusterTimeMs = earlierExpiryMs;
-        Assert.Equal(earlierExpiryMs + 1000, _driver.NextIds(key: "later").IdempotencyKeyExpiresAtMs);
+        Assert.Equal(earlierExpiryMs + 1000, _driver.NextIds(key: "later").Ids.KeyExpiresAtMs);
         Assert.Equal(1, _driver.State.IdempotencyKeyCount);
     }
 
@@ -123,7 +123,7 @@ public sealed class IdempotencyKeyTests
     public void Result_of_a_key_can_be_read_until_it_expires()
     {
         _driver.Apply(new CreateSequenceCommand("a", StartId: 10, Step: 5));
-        var expiresAtMs = _driver.NextIds(count: 3, key: "k").IdempotencyKeyExpiresAtMs;
+        var expiresAtMs = _driver.NextIds(count: 3, key: "k").Ids.KeyExpiresAtMs;
 
         Assert.True(
             _driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.ClusterTimeMs, out var info)
@@ -152,19 +152,19 @@ public sealed class IdempotencyKeyTests
         _driver.Apply(new CreateSequenceCommand("a"));
 
         Assert.Equal(1, _driver.State.IdempotencyKeyCount);
-        Assert.Equal((1, false), (_driver.NextIds(key: "k").FirstIdOrOffset, _driver.NextIds("c").IsReplayed));
+        Assert.Equal((1, false), (_driver.NextIds(key: "k").Ids.FirstId, _driver.NextIds("c").IsReplayed));
     }
 
     [Fact]
     public void Failed_request_does_not_consume_its_key()
     {
-        Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false, key: "k").Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, _driver.NextIds(create: false, key: "k").Status);
         _driver.Apply(new CreateSequenceCommand("a", StartId: long.MaxValue));
         Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: 2, key: "k").Status);
         Assert.Equal(0, _driver.State.IdempotencyKeyCount);
         Assert.Equal(
             (long.MaxValue, false),
-            (_driver.NextIds(key: "k").FirstIdOrOffset, _driver.NextIds(key: "l").IsReplayed)
+            (_driver.NextIds(key: "k").Ids.FirstId, _driver.NextIds(key: "l").IsReplayed)
         );
     }
 
@@ -172,10 +172,10 @@ public sealed class IdempotencyKeyTests
     public void Full_table_rejects_new_keys_and_keeps_existing_ones()
     {
         var driver = CreateDriverWithFullKeyTable();
-        Assert.Equal(CommandStatus.KeyQuotaExceeded, driver.NextIds(key: "new").Status);
-        Assert.Equal(CommandStatus.KeyQuotaExceeded, driver.NextIds("b", key: "new").Status);
+        Assert.Equal(QuotaResource.Keys, driver.NextIds(key: "new").ExhaustedResource);
+        Assert.Equal(QuotaResource.Keys, driver.NextIds("b", key: "new").ExhaustedResource);
         Assert.False(driver.State.Sequences.TryGet("b", out _));
-        Assert.Equal(CommandStatus.NotFound, driver.NextIds("b", create: false, key: "new").Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, driver.NextIds("b", create: false, key: "new").Status);
         Assert.True(driver.NextIds(key: "k0").IsReplayed);
         Assert.Equal(CommandStatus.Ok, driver.NextIds().Status);
     }

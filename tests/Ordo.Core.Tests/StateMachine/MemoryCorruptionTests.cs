@@ -121,7 +121,6 @@ public sealed class MemoryCorruptionTests
         driver.Apply(new NextIdsCommand("a"), new SessionRequestId(driver.OpenSession(), 1, 1));
         driver.NextIds("c");
         driver.Apply(new RemoveSequenceCommand("c"));
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
         driver.Apply(
             new PublishCommand(
                 "t",
@@ -134,7 +133,6 @@ public sealed class MemoryCorruptionTests
         driver.Apply(new CheckpointPartCommand("t", 7, 0, new byte[10]));
         driver.Apply(new SealCheckpointCommand("t", 7, 1, 1));
         driver.Apply(new CheckpointPartCommand("t", 8, 0, new byte[10]));
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("i", "{yyyy}-{id}", new PeriodRule(PeriodKind.Year)));
         driver.Apply(new IssueNumbersCommand("i", new DateOnly(2026, 12, 31), IdempotencyKey: "m"));
         driver.Apply(new VoidNumberCommand("i", "1", "no paper"));

@@ -8,8 +8,6 @@ public sealed class PrincipalAuthorizationTests
 
     private readonly StateMachineDriver _driver = new();
 
-    public PrincipalAuthorizationTests() => _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
-
     [Fact]
     public void Anonymous_commands_are_rejected_once_there_is_a_user()
     {

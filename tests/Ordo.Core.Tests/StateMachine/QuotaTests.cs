@@ -13,7 +13,6 @@ public sealed class QuotaTests
 
     public QuotaTests()
     {
-        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
         _driver.Apply(new SetQuotasCommand(SmallQuotas));
         _driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         _driver.Apply(new CreateRegisterCommand("daily", "{yyyy}{MM}{dd}-{id}", new PeriodRule(PeriodKind.Day)));
@@ -68,7 +67,7 @@ public sealed class QuotaTests
 
         var (number, rejection) = FloodUntilRejected(greedy.TokenPrincipal, command);
 
-        Assert.True(rejection.IsUserQuotaExceeded);
+        Assert.Equal(QuotaScope.User, rejection.ExhaustedScope);
         var quotas = _driver.State.Quotas;
         Assert.InRange(quotas.GetUsage(resource, greedy).MemoryBytes, 1, quotas.GetLimit(resource).MemoryBytes / 3);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest.TokenPrincipal, command(number)).Status);
@@ -83,7 +82,10 @@ public sealed class QuotaTests
     {
         var (heapBefore, estimateBefore) = (MeasureHeapBytes(_driver.State), _driver.State.Quotas.TotalUsedBytes);
 
-        Assert.False(FloodUntilRejected(Principal.System, FloodScenarios[flood].Command).Rejection.IsUserQuotaExceeded);
+        Assert.Equal(
+            QuotaScope.Cluster,
+            FloodUntilRejected(Principal.System, FloodScenarios[flood].Command).Rejection.ExhaustedScope
+        );
 
         // A state that was loaded from a snapshot has no temporary buffers, but shares no strings.
         var heap =
@@ -105,7 +107,7 @@ public sealed class QuotaTests
             .Select(n => _driver.ApplyAs(greedy, new NextIdsCommand("ids"), new SessionRequestId(session, (ulong)n, 1)))
             .ToList();
 
-        Assert.True(results[^1] is { Status: CommandStatus.ResponseQuotaExceeded, IsUserQuotaExceeded: true });
+        Assert.Equal(new ExceededQuota(QuotaResource.Responses, QuotaScope.User).ToResult(), results[^1]);
         var other = new SessionRequestId(_driver.ApplyAs(modest, new OpenSessionCommand()).SessionId, 1, 1);
         Assert.Equal(CommandStatus.Ok, _driver.ApplyAs(modest, new NextIdsCommand("ids"), other).Status);
     }
@@ -142,7 +144,10 @@ public sealed class QuotaTests
         _driver.Apply(new CheckpointPartCommand("events", UploadId: 1, PartIndex: 0, default));
         _driver.Apply(new SealCheckpointCommand("events", UploadId: 1, PartCount: 1, LastCoveredOffset: 1));
 
-        Assert.True(_driver.ApplyAs(writer, CreatePublishCommand("events", bytes: 10_000)).IsUserQuotaExceeded);
+        Assert.Equal(
+            QuotaScope.User,
+            _driver.ApplyAs(writer, CreatePublishCommand("events", bytes: 10_000)).ExhaustedScope
+        );
         Assert.Equal(1, _driver.State.Topics.Find("events")!.FirstRetainedOffset);
     }
 
@@ -150,7 +155,6 @@ public sealed class QuotaTests
     public void User_cannot_evict_the_sequence_tombstones_of_another_user()
     {
         var driver = new StateMachineDriver(new StateLimits { MaxSequences = 8 });
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
         driver.CreateOrUpdateUserWithPermission("root", Permission.Admin);
         var tenant = driver.CreateOrUpdateUserWithPermission("tenant", Permission.Admin, "t.").TokenPrincipal;
         driver.NextIds("invoices");
@@ -200,9 +204,9 @@ public sealed class QuotaTests
 
         var restarted = new StateMachineDriver(SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()));
 
-        Assert.Equal(CommandStatus.KeyQuotaExceeded, restarted.NextIds("ids", key: "second").Status);
+        Assert.Equal(QuotaResource.Keys, restarted.NextIds("ids", key: "second").ExhaustedResource);
         Assert.True(restarted.NextIds("ids", key: "first").IsReplayed);
-        Assert.Equal(2, restarted.NextIds("ids").FirstIdOrOffset);
+        Assert.Equal(2, restarted.NextIds("ids").Ids.FirstId);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.Simulation;
 
 namespace Ordo.StateMachine.Tests;
 
@@ -30,6 +31,9 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
             MaxSessionsExpiredPerCommand = 1,
         };
 
+    /// <summary>Whether the stream has commands of feature level 2, which need <see cref="CounterModule"/>.</summary>
+    public bool UsesCounterModule { get; init; }
+
     public string NextSequenceName() => ((char)('a' + _random.Next(6))).ToString();
 
     public string NextIdempotencyKey() => ((char)('k' + _random.Next(8))).ToString();
@@ -52,7 +56,7 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
             _clusterTimeMs,
             session,
             command,
-            command.RequiredFeatureLevel > FeatureLevel.Initial ? _topicWorkload.NextWallClockMs() : 0
+            _topicWorkload.NextWallClockMs()
         );
         _commandHistory.Add(envelope);
         return envelope;
@@ -77,9 +81,9 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
     /// <summary>Tells what came of a command, so that later ones can use the session it opened.</summary>
     public void ObserveResult(CommandResult result)
     {
-        if (result.SessionId != 0)
+        if (result.Payload is OpenedSession opened)
         {
-            _sessionIds.Add(result.SessionId);
+            _sessionIds.Add(opened.SessionId);
         }
 
         _topicWorkload.ObserveResult(_commandHistory[^1].Command, result);
@@ -139,6 +143,9 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
             ? _topicWorkload.NextCommand()
             : _random.Next(20) switch
             {
+                7 when UsesCounterModule => _random.NextBool(0.1)
+                    ? new RaiseFeatureLevelCommand(2)
+                    : new IncrementCounterCommand(),
                 0 or 1 => new OpenSessionCommand(),
                 2 => new CloseSessionCommand(PickRecentSessionId()),
                 3 => new RemoveSequenceCommand(NextSequenceName()),

@@ -18,7 +18,7 @@ internal sealed class RandomTopicWorkload(ulong seed)
     {
         if (command is PublishCommand && result.Status == CommandStatus.Ok)
         {
-            _lastPublishedOffset = result.LastIdOrOffset;
+            _lastPublishedOffset = result.Offsets.LastOffset;
         }
     }
 
@@ -31,7 +31,7 @@ internal sealed class RandomTopicWorkload(ulong seed)
                     MaxTotalTopicBytes = _random.NextBool(0.8) ? 900 : _random.NextInRange(0, 1200),
                 }
             ),
-            0 => new RaiseFeatureLevelCommand(FeatureLevel.Topics),
+            0 => new RaiseFeatureLevelCommand(FeatureLevel.Initial),
             1 when _random.NextBool(0.3) => new RemoveTopicCommand(NextName()),
             < 5 => new SetTopicCommand(NextName(), NextRetention(), _random.NextBool(0.7)),
             < 9 => new SetConsumerOffsetCommand(
@@ -57,7 +57,8 @@ internal sealed class RandomTopicWorkload(ulong seed)
                 NextName(),
                 [.. Enumerable.Range(0, 1 + _random.Next(4)).Select(_ => NextMessage())],
                 _random.NextBool(0.8),
-                _random.NextBool(0.3) ? NextName() : null
+                _random.NextBool(0.3) ? NextName() : null,
+                _random.NextBool(0.15) ? _lastPublishedOffset + _random.Next(2) : null
             ),
         };
 

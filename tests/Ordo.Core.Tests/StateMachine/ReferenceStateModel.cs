@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.Simulation;
 
 namespace Ordo.StateMachine.Tests;
 
@@ -11,6 +12,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     private readonly Dictionary<MemberId, (ulong Incarnation, ulong Number)> _lastAppliedCommandIdByMember = [];
     private readonly Dictionary<ulong, ModelSession> _sessions = [];
     private int _featureLevel = 1;
+    private long _counter;
 
     public Dictionary<string, ModelSequence> Sequences { get; } = [];
 
@@ -40,7 +42,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         RemoveExpiredKeysSessionsAndMessages();
         if (envelope.Command.RequiredFeatureLevel > _featureLevel)
         {
-            return (outcome, CommandResult.FromStatus(CommandStatus.FeatureLevelTooLow));
+            return (outcome, CommandResult.Transient(CommandStatus.FeatureLevelTooLow));
         }
 
         return (
@@ -53,10 +55,10 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         Sequences.TryGetValue(name, out var sequence)
         && sequence.ResponsesByIdempotencyKey.TryGetValue(key, out var stored)
             ? new IdempotencyKeyInfo(
-                stored.Response.FirstIdOrOffset,
-                stored.Response.LastIdOrOffset,
+                stored.Response.Ids.FirstId,
+                stored.Response.Ids.LastId,
                 sequence.IdIncrement,
-                stored.Response.IdempotencyKeyExpiresAtMs
+                stored.Response.Ids.KeyExpiresAtMs
             )
             : null;
 
@@ -87,7 +89,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             foreach (
                 var (key, _) in sequence
                     .ResponsesByIdempotencyKey.Where(stored =>
-                        stored.Value.Response.IdempotencyKeyExpiresAtMs <= ClusterTimeMs
+                        stored.Value.Response.Ids.KeyExpiresAtMs <= ClusterTimeMs
                     )
                     .ToList()
             )
@@ -148,28 +150,20 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             return response.Request.HasSameEncodedBodyAs(envelope.Command)
                 ? response.Result with
                 {
-                    IsReplayed = true,
+                    Replay = response.Result.IsReplayedByIdempotencyKey
+                        ? ReplaySource.IdempotencyKey
+                        : ReplaySource.Session,
                 }
                 : CommandResult.FromStatus(CommandStatus.RequestNumberReused);
         }
 
         if (_sessions.Values.Sum(other => other.ResponsesByRequestNumber.Count) >= limits.MaxStoredResponses)
         {
-            return CommandResult.FromStatus(CommandStatus.ResponseQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Responses, QuotaScope.Cluster).ToResult();
         }
 
         var result = Execute(envelope);
-        if (
-            result.Status
-            is not (
-                CommandStatus.KeyQuotaExceeded
-                or CommandStatus.SequenceQuotaExceeded
-                or CommandStatus.SessionQuotaExceeded
-                or CommandStatus.TopicQuotaExceeded
-                or CommandStatus.ConsumerQuotaExceeded
-                or CommandStatus.MessageQuotaExceeded
-            )
-        )
+        if (result.Status != CommandStatus.QuotaExceeded)
         {
             session.ResponsesByRequestNumber[request.RequestNumber] = (envelope.Command, result);
         }
@@ -186,6 +180,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             SetKeyRetentionCommand set => SetIdempotencyKeyRetention(set),
             OpenSessionCommand => OpenSession(),
             CloseSessionCommand close => CloseSession(close),
+            IncrementCounterCommand => CommandResult.Ok(new CounterValue(++_counter)),
             RaiseFeatureLevelCommand raise => RaiseFeatureLevel(raise),
             var command => Topics.Execute(
                 command,
@@ -197,7 +192,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
     private CommandResult RaiseFeatureLevel(RaiseFeatureLevelCommand raise)
     {
-        _featureLevel = raise.TargetLevel;
+        _featureLevel = Math.Max(_featureLevel, raise.TargetLevel);
         return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
@@ -213,18 +208,14 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             return stored.Request == next
                 ? stored.Response with
                 {
-                    IsReplayedByIdempotencyKey = true,
+                    Replay = ReplaySource.IdempotencyKey,
                 }
-                : new CommandResult
-                {
-                    Status = CommandStatus.IdempotencyKeyReused,
-                    IdempotencyKeyExpiresAtMs = stored.Response.IdempotencyKeyExpiresAtMs,
-                };
+                : new ReusedIdempotencyKey(stored.Response.Ids.KeyExpiresAtMs).ToResult();
         }
 
         if (sequence is null && !next.CreateIfMissing)
         {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         if (
@@ -232,17 +223,17 @@ internal sealed class ReferenceStateModel(StateLimits limits)
             && RemovedSequenceTombstones.Find(removed => removed.Name == next.Name) is { Name: not null } removed
         )
         {
-            return new CommandResult { Status = CommandStatus.SequenceRemoved, FirstIdOrOffset = removed.NextId };
+            return CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(removed.NextId));
         }
 
         if (next.IdempotencyKey is not null && IsIdempotencyKeyTableFull)
         {
-            return CommandResult.FromStatus(CommandStatus.KeyQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster).ToResult();
         }
 
         if (sequence is null && Sequences.Count >= limits.MaxSequences)
         {
-            return CommandResult.FromStatus(CommandStatus.SequenceQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Sequences, QuotaScope.Cluster).ToResult();
         }
 
         sequence ??= Sequences[next.Name] = new ModelSequence
@@ -260,7 +251,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     {
         if (!Sequences.Remove(remove.Name, out var sequence))
         {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         RemovedSequenceTombstones.Add(
@@ -279,11 +270,11 @@ internal sealed class ReferenceStateModel(StateLimits limits)
     {
         if (!Sequences.TryGetValue(set.Name, out var sequence))
         {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         sequence.IdempotencyKeyRetentionMs = set.IdempotencyKeyRetentionMs;
-        return sequence.ToSettingsResult(CommandStatus.Ok);
+        return CommandResult.Ok(sequence.ToSettings(existed: true));
     }
 
     private CommandResult CreateSequence(CreateSequenceCommand create)
@@ -291,7 +282,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         var existed = Sequences.TryGetValue(create.Name, out var sequence);
         if (!existed && Sequences.Count >= limits.MaxSequences)
         {
-            return CommandResult.FromStatus(CommandStatus.SequenceQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Sequences, QuotaScope.Cluster).ToResult();
         }
 
         sequence ??= Sequences[create.Name] = new ModelSequence
@@ -307,29 +298,29 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         var removedEntry = RemovedSequenceTombstones.Find(removed => removed.Name == create.Name);
         RemovedSequenceTombstones.Remove(removedEntry);
         EvictOldestRemovedSequenceNames();
-        return sequence.ToSettingsResult(
-            isSameConfiguration ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch
-        ) with
-        {
-            AlreadyExisted = existed,
-            FirstIdOrOffset = removedEntry.NextId,
-        };
+        return CommandResult.FromStatus(
+            isSameConfiguration ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
+            sequence.ToSettings(existed) with
+            {
+                NextIdBeforeRemoval = removedEntry.NextId,
+            }
+        );
     }
 
     private CommandResult OpenSession()
     {
         if (_sessions.Count >= limits.MaxSessions)
         {
-            return CommandResult.FromStatus(CommandStatus.SessionQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Sessions, QuotaScope.Cluster).ToResult();
         }
 
         _sessions.Add(Position, new ModelSession { LastUsedAtMs = ClusterTimeMs });
-        return new CommandResult { Status = CommandStatus.Ok, SessionId = Position };
+        return CommandResult.Ok(new OpenedSession(Position));
     }
 
     private CommandResult CloseSession(CloseSessionCommand close) =>
         _sessions.Remove(close.SessionId)
-            ? new CommandResult { Status = CommandStatus.Ok, SessionId = close.SessionId }
+            ? CommandResult.Ok()
             : CommandResult.FromStatus(CommandStatus.SessionNotFound);
 
     internal sealed class ModelSequence
@@ -349,15 +340,8 @@ internal sealed class ReferenceStateModel(StateLimits limits)
         public Dictionary<string, (NextIdsCommand Request, CommandResult Response)> ResponsesByIdempotencyKey { get; } =
         [];
 
-        public CommandResult ToSettingsResult(CommandStatus status) =>
-            new()
-            {
-                Status = status,
-                SequenceStart = StartId,
-                SequenceStep = IdIncrement,
-                LastIdOrOffset = (long)LastId,
-                IdempotencyKeyRetentionMs = IdempotencyKeyRetentionMs,
-            };
+        public SequenceSettings ToSettings(bool existed) =>
+            new(StartId, IdIncrement, (long)LastId, IdempotencyKeyRetentionMs, existed);
 
         public CommandResult AllocateIds(NextIdsCommand next, long timeMs)
         {
@@ -367,20 +351,16 @@ internal sealed class ReferenceStateModel(StateLimits limits)
                 return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
             }
 
-            var response = new CommandResult
-            {
-                Status = CommandStatus.Ok,
-                FirstIdOrOffset = (long)(LastId + IdIncrement),
-                LastIdOrOffset = (long)last,
-                SequenceStep = IdIncrement,
-                IdempotencyKeyExpiresAtMs = next.IdempotencyKey is null
-                    ? 0
-                    : Math.Max(timeMs + IdempotencyKeyRetentionMs, LastIdempotencyKeyExpiryMs),
-            };
+            var expiresAtMs = next.IdempotencyKey is null
+                ? 0
+                : Math.Max(timeMs + IdempotencyKeyRetentionMs, LastIdempotencyKeyExpiryMs);
+            var response = CommandResult.Ok(
+                new IssuedIds((long)(LastId + IdIncrement), (long)last, IdIncrement, expiresAtMs)
+            );
             LastId = last;
             if (next.IdempotencyKey is not null)
             {
-                LastIdempotencyKeyExpiryMs = response.IdempotencyKeyExpiresAtMs;
+                LastIdempotencyKeyExpiryMs = response.Ids.KeyExpiresAtMs;
                 ResponsesByIdempotencyKey[next.IdempotencyKey] = (next, response);
             }
 

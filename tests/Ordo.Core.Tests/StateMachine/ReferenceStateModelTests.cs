@@ -1,3 +1,5 @@
+using Ordo.Simulation;
+
 namespace Ordo.StateMachine.Tests;
 
 public sealed class ReferenceStateModelTests
@@ -7,28 +9,40 @@ public sealed class ReferenceStateModelTests
     [Fact]
     public void State_machine_matches_the_reference_model()
     {
-        var seen = new HashSet<(ApplyOutcome, CommandStatus, bool)>();
+        var seen = new HashSet<(ApplyOutcome Outcome, CommandResult Result)>();
         foreach (var seed in TestSeed.GetSeeds(20))
         {
-            RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed), seed, seen);
+            RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed) { UsesCounterModule = true }, seed, seen);
             RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed, topicsOnly: true), seed, seen);
         }
 
         // The streams are worth something only if they come everywhere.
-        Assert.All(Enum.GetValues<ApplyOutcome>(), outcome => Assert.Contains(seen, entry => entry.Item1 == outcome));
-        Assert.All(Enum.GetValues<CommandStatus>().Where(status => status < CommandStatus.NoAdminRemaining), status =>
-            Assert.Contains(seen, entry => entry.Item2 == status)
+        Assert.All(Enum.GetValues<ApplyOutcome>(), outcome => Assert.Contains(seen, entry => entry.Outcome == outcome));
+        Assert.All(Enum.GetValues<CommandStatus>().Where(status => !IsOutsideModel(status)), status =>
+            Assert.Contains(seen, entry => entry.Result.Status == status)
         );
-        Assert.Contains(seen, entry => entry is { Item2: CommandStatus.Ok, Item3: true });
+        Assert.Contains(seen, entry => entry.Result is { Status: CommandStatus.Ok, IsReplayed: true });
+        Assert.All(Enum.GetValues<QuotaResource>().Except([QuotaResource.Registers]), resource =>
+            Assert.Contains(seen, entry => entry.Result.Payload is ExceededQuota quota && quota.Resource == resource)
+        );
     }
+
+    /// <summary>The model has no users, restores or registers, and its commands carry no topic IDs.</summary>
+    private static bool IsOutsideModel(CommandStatus status) =>
+        status
+            is CommandStatus.Unauthenticated
+                or CommandStatus.Forbidden
+                or CommandStatus.TopicReplaced
+                or (>= CommandStatus.UserNotFound and < CommandStatus.SequenceNotFound)
+                or (>= CommandStatus.FencedAfterRestore and < CommandStatus.TopicNotFound);
 
     private static void RunWorkloadAndCompareWithModel(
         RandomCommandWorkload workload,
         ulong seed,
-        HashSet<(ApplyOutcome, CommandStatus, bool)> seen
+        HashSet<(ApplyOutcome Outcome, CommandResult Result)> seen
     )
     {
-        var state = new OrdoState(RandomCommandWorkload.SmallStateLimits);
+        var state = new OrdoState(CounterModule.Modules, RandomCommandWorkload.SmallStateLimits);
         var model = new ReferenceStateModel(RandomCommandWorkload.SmallStateLimits);
         for (var step = 0; step < CommandsPerSeed; step++)
         {
@@ -53,7 +67,7 @@ public sealed class ReferenceStateModelTests
                 $"{context} should be refused as {precheckStatus} and gave {applied}"
             );
             CompareReads(state, model, workload, context);
-            if (envelope.Command.RequiredFeatureLevel > FeatureLevel.Initial || step % 16 == 0) // The others touch no topic, but for a message whose time is over.
+            if (envelope.Command is TopicCommand or SetQuotasCommand || step % 16 == 0) // The others touch no topic, but for a message whose time is over.
             {
                 var (actualTopics, expectedTopics) = (
                     ReferenceTopicTableModel.FormatActualTopics(state.Topics),
@@ -67,7 +81,7 @@ public sealed class ReferenceStateModelTests
                 );
             }
 
-            seen.Add((applied.Outcome, applied.Result.Status, applied.Result.IsReplayed));
+            seen.Add((applied.Outcome, applied.Result));
             workload.ObserveResult(applied.Result);
         }
     }

@@ -35,7 +35,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
         );
 
     /// <summary>The same of the real topics.</summary>
-    public static string FormatActualTopics(TopicTable topics) =>
+    public static string FormatActualTopics(ITopicsView topics) =>
         string.Concat(
             topics
                 .List("", 100)
@@ -80,9 +80,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
         {
             foreach (
                 var (key, _) in topic
-                    .ResponsesByIdempotencyKey.Where(stored =>
-                        stored.Value.Response.IdempotencyKeyExpiresAtMs <= timeMs
-                    )
+                    .ResponsesByIdempotencyKey.Where(stored => stored.Value.Response.Offsets.KeyExpiresAtMs <= timeMs)
                     .ToList()
             )
             {
@@ -112,17 +110,21 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
                 return SetTopic(set, wallClockMs, context);
             case RemoveTopicCommand remove:
                 return CommandResult.FromStatus(
-                    _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.NotFound
+                    _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.TopicNotFound
                 );
             case SetConsumerOffsetCommand setOffset:
                 return ExecuteOnTopic(setOffset.TopicName, topic => SetConsumerOffset(topic, setOffset));
             case SkipMessageCommand skip:
-                return ExecuteOnTopic(skip.TopicName, topic => topic.MarkMessageSkipped(skip.Offset));
+                return ExecuteOnTopic(skip.TopicName, topic =>
+                    CommandResult.FromStatus(topic.MarkMessageSkipped(skip.Offset))
+                );
             case CheckpointPartCommand part:
                 return ExecuteOnTopic(part.TopicName, topic => AddCheckpointPart(topic, part, _quotaBytes));
             default:
                 var seal = (SealCheckpointCommand)command;
-                return ExecuteOnTopic(seal.TopicName, topic => topic.SealCheckpoint(seal, context.ClusterTimeMs));
+                return ExecuteOnTopic(seal.TopicName, topic =>
+                    CommandResult.FromStatus(topic.SealCheckpoint(seal, context.ClusterTimeMs))
+                );
         }
     }
 
@@ -151,8 +153,10 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 
     private static int GetVarIntLength(long value) => value < 0x80 ? 1 : 1 + GetVarIntLength(value >> 7);
 
-    private CommandResult ExecuteOnTopic(string name, Func<ModelTopic, CommandStatus> execute) =>
-        CommandResult.FromStatus(_topics.TryGetValue(name, out var topic) ? execute(topic) : CommandStatus.NotFound);
+    private CommandResult ExecuteOnTopic(string name, Func<ModelTopic, CommandResult> execute) =>
+        _topics.TryGetValue(name, out var topic)
+            ? execute(topic)
+            : CommandResult.FromStatus(CommandStatus.TopicNotFound);
 
     private CommandResult Publish(PublishCommand publish, long wallClockMs, CommandContext context, bool isKeyTableFull)
     {
@@ -163,53 +167,49 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             && topic.ResponsesByIdempotencyKey.TryGetValue(publish.IdempotencyKey, out var stored)
         )
         {
-            return stored.Request.HasSameEncodedBodyAs(publish)
+            return stored.Request.HasSameEncodedBodyAs(publish with { ExpectedOffset = stored.Request.ExpectedOffset })
                 ? stored.Response with
                 {
-                    IsReplayedByIdempotencyKey = true,
+                    Replay = ReplaySource.IdempotencyKey,
                 }
-                : new CommandResult
-                {
-                    Status = CommandStatus.IdempotencyKeyReused,
-                    IdempotencyKeyExpiresAtMs = stored.Response.IdempotencyKeyExpiresAtMs,
-                };
+                : new ReusedIdempotencyKey(stored.Response.Offsets.KeyExpiresAtMs).ToResult();
         }
 
         if (topic is null && !publish.CreateIfMissing)
         {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.TopicNotFound);
+        }
+
+        var nextOffset = (topic?.LastOffset ?? 0) + 1;
+        if ((publish.ExpectedOffset ?? nextOffset) != nextOffset)
+        {
+            return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(nextOffset));
         }
 
         if (publish.IdempotencyKey is not null && isKeyTableFull)
         {
-            return CommandResult.FromStatus(CommandStatus.KeyQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster).ToResult();
         }
 
         if (topic is null && _topics.Count >= limits.MaxTopics)
         {
-            return CommandResult.FromStatus(CommandStatus.TopicQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Topics, QuotaScope.Cluster).ToResult();
         }
 
         var bytesBefore = TotalSizeBytes;
         if (!TryTrimMessagesToFitQuota(topic, publish, _quotaBytes, context.ClusterTimeMs))
         {
-            return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Messages, QuotaScope.Cluster).ToResult();
         }
 
         topic ??= _topics[publish.TopicName] = new ModelTopic
         {
             Id = TopicIds.Create(context.LogPosition, wallClockMs),
         };
-        var response = new CommandResult
-        {
-            Status = CommandStatus.Ok,
-            FirstIdOrOffset = topic.LastOffset + 1,
-            LastIdOrOffset = topic.LastOffset + publish.Messages.Count,
-            SequenceStep = 1,
-            IdempotencyKeyExpiresAtMs = publish.IdempotencyKey is null
-                ? 0
-                : context.ClusterTimeMs + (7 * StateMachineDriver.DayMs),
-        };
+        var expiresAtMs = publish.IdempotencyKey is null ? 0 : context.ClusterTimeMs + (7 * StateMachineDriver.DayMs);
+        var response = CommandResult.Ok(
+            new PublishedOffsets(nextOffset, topic.LastOffset + publish.Messages.Count, expiresAtMs)
+        );
         topic.Messages.AddRange(
             publish.Messages.Select(message => new ModelMessage(
                 ++topic.LastOffset,
@@ -273,9 +273,9 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
         {
             if (set.IsUpdate || _topics.Count >= limits.MaxTopics)
             {
-                return CommandResult.FromStatus(
-                    set.IsUpdate ? CommandStatus.NotFound : CommandStatus.TopicQuotaExceeded
-                );
+                return set.IsUpdate
+                    ? CommandResult.FromStatus(CommandStatus.TopicNotFound)
+                    : new ExceededQuota(QuotaResource.Topics, QuotaScope.Cluster).ToResult();
             }
 
             _topics[set.TopicName] = new ModelTopic
@@ -283,7 +283,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
                 Id = TopicIds.Create(context.LogPosition, wallClockMs),
                 Retention = set.Retention,
             };
-            return CommandResult.FromStatus(CommandStatus.Ok);
+            return CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: false));
         }
 
         if (set.IsUpdate)
@@ -292,40 +292,38 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             topic.TrimMessages(context.ClusterTimeMs);
         }
 
-        return new CommandResult
-        {
-            Status = topic.Retention == set.Retention ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
-            AlreadyExisted = true,
-        };
+        return topic.Retention == set.Retention
+            ? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true))
+            : CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
     }
 
-    private CommandStatus SetConsumerOffset(ModelTopic topic, SetConsumerOffsetCommand setOffset)
+    private CommandResult SetConsumerOffset(ModelTopic topic, SetConsumerOffsetCommand setOffset)
     {
         if (setOffset.NextOffset > topic.LastOffset + 1)
         {
-            return CommandStatus.MessageNotFound;
+            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd);
         }
 
         var currentOffset = topic.NextOffsetByConsumer.GetValueOrDefault(setOffset.ConsumerName);
         if (setOffset.NextOffset == 0)
         {
             return topic.NextOffsetByConsumer.Remove(setOffset.ConsumerName)
-                ? CommandStatus.Ok
-                : CommandStatus.MessageNotFound;
+                ? CommandResult.FromStatus(CommandStatus.Ok)
+                : CommandResult.FromStatus(CommandStatus.ConsumerNotFound);
         }
 
         if (currentOffset == 0 && _topics.Values.Sum(other => other.NextOffsetByConsumer.Count) >= limits.MaxTopics)
         {
-            return CommandStatus.ConsumerQuotaExceeded;
+            return new ExceededQuota(QuotaResource.Consumers, QuotaScope.Cluster).ToResult();
         }
 
         topic.NextOffsetByConsumer[setOffset.ConsumerName] = setOffset.AllowRewind
             ? setOffset.NextOffset
             : Math.Max(currentOffset, setOffset.NextOffset);
-        return CommandStatus.Ok;
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
-    private CommandStatus AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part, long quotaBytes)
+    private CommandResult AddCheckpointPart(ModelTopic topic, CheckpointPartCommand part, long quotaBytes)
     {
         var isFirstPart = part.PartIndex == 0;
         if (
@@ -336,7 +334,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             )
         )
         {
-            return CommandStatus.CheckpointIncomplete;
+            return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
         var bytes = part.Data.Length + 21 - (isFirstPart ? topic.PendingCheckpoint?.SizeBytes ?? 0 : 0);
@@ -345,12 +343,12 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             && !TryTrimMessagesToFitQuota(topic, bytes, quotaBytes + (quotaBytes / 4))
         )
         {
-            return CommandStatus.MessageQuotaExceeded;
+            return new ExceededQuota(QuotaResource.Messages, QuotaScope.Cluster).ToResult();
         }
 
         topic.PendingCheckpoint = isFirstPart ? new ModelCheckpoint(part.UploadId, 0, []) : topic.PendingCheckpoint;
         topic.PendingCheckpoint!.Parts.Add(part.Data.ToArray());
-        return CommandStatus.Ok;
+        return CommandResult.FromStatus(CommandStatus.Ok);
     }
 
     private sealed class ModelTopic
@@ -413,7 +411,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 
             if (Checkpoints.Count > 0 && offset <= Checkpoints[^1].Offset && !message.IsSkipped)
             {
-                return CommandStatus.CheckpointOutdated;
+                return CommandStatus.MessageAlreadyApplied;
             }
 
             message.IsSkipped = true;

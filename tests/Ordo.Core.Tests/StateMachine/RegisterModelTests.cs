@@ -37,7 +37,6 @@ public sealed class RegisterModelTests
 
         public void Run()
         {
-            _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
             _driver.Apply(
                 new CreateRegisterCommand(
                     RegisterName,
@@ -131,7 +130,7 @@ public sealed class RegisterModelTests
                 Enumerable.Range(issuedInYear.Count + 1, count).Select(id => $"INV-{year}-{id:000}"),
                 FormatIssuedNumbers(result)
             );
-            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.NumberTemplate!.DocumentDate));
+            Assert.Equal((CommandStatus.Ok, effectiveDate), (result.Status, result.Ids.Template!.DocumentDate));
             _lastDocumentDateByYear[year] =
                 _lastDocumentDateByYear.GetValueOrDefault(year) > effectiveDate
                     ? _lastDocumentDateByYear[year]
@@ -152,7 +151,7 @@ public sealed class RegisterModelTests
             var result = _driver.Apply(new VoidNumberCommand(RegisterName, number.FormattedNumber, "reason"));
             Assert.Equal(
                 number.ArchiveMarker is not null ? CommandStatus.NumberArchived
-                    : number.VoidReason is not null ? CommandStatus.NumberVoided
+                    : number.VoidReason is not null ? CommandStatus.NumberAlreadyVoided
                     : CommandStatus.Ok,
                 result.Status
             );
@@ -225,7 +224,7 @@ public sealed class RegisterModelTests
 
         private static IEnumerable<string> FormatIssuedNumbers(CommandResult result) =>
             Enumerable
-                .Range(0, (int)(result.LastIdOrOffset - result.FirstIdOrOffset + 1))
-                .Select(index => result.NumberTemplate!.Format(result.FirstIdOrOffset + index));
+                .Range(0, (int)(result.Ids.LastId - result.Ids.FirstId + 1))
+                .Select(index => result.Ids.Template!.Format(result.Ids.FirstId + index));
     }
 }

@@ -10,7 +10,6 @@ public sealed class RegisterTests
 
     public RegisterTests()
     {
-        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         CreateRegister();
     }
 
@@ -49,7 +48,7 @@ public sealed class RegisterTests
     {
         var first = IssueNumbers(NewYearsEve, key: "order-1");
         var retry = IssueNumbers(NewYearsDay, key: "order-1");
-        Assert.Equal(first, retry with { IsReplayedByIdempotencyKey = false });
+        Assert.Equal(first, retry with { Replay = ReplaySource.None });
         Assert.True(retry.IsReplayedByIdempotencyKey);
         Assert.Equal(CommandStatus.IdempotencyKeyReused, IssueNumbers(NewYearsEve, key: "order-1", count: 2).Status);
     }
@@ -58,11 +57,11 @@ public sealed class RegisterTests
     public void Chronological_numbers_are_never_dated_before_their_predecessor()
     {
         CreateRegister("receipts", chronological: true);
-        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").NumberTemplate!.DocumentDate);
-        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").NumberTemplate!.DocumentDate);
-        Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").NumberTemplate!.DocumentDate);
+        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").Ids.Template!.DocumentDate);
+        Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").Ids.Template!.DocumentDate);
+        Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").Ids.Template!.DocumentDate);
         Assert.Equal("INV-2026-00003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts"))); // Its predecessor is of the same year.
-        Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).NumberTemplate!.DocumentDate);
+        Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).Ids.Template!.DocumentDate);
     }
 
     [Fact]
@@ -72,7 +71,10 @@ public sealed class RegisterTests
         _driver.WallClockMs = 5000;
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new ClosePeriodCommand("invoices", "2026")).Status);
         var rejected = IssueNumbers(NewYearsEve);
-        Assert.Equal((CommandStatus.PeriodClosed, 5000), (rejected.Status, rejected.IdempotencyKeyExpiresAtMs));
+        Assert.Equal(
+            (CommandStatus.PeriodClosed, 5000),
+            (rejected.Status, rejected.GetPayload<ClosedPeriod>().ClosedAtMs)
+        );
         Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "before").Status); // It has its number.
         Assert.Equal("INV-2027-00001", FormatFirstIssuedNumber(IssueNumbers(NewYearsDay)));
         _driver.Apply(new ClosePeriodCommand("invoices", "2026", IsClosed: false));
@@ -131,8 +133,12 @@ public sealed class RegisterTests
         var session = _driver.OpenSession();
         var command = new IssueNumbersCommand("invoices", NewYearsEve);
         _driver.Apply(command, new SessionRequestId(session, 1, 1));
-        Assert.Equal("INV-2026-00001", FormatFirstIssuedNumber(VoidNumber("INV-2026-00001")));
-        Assert.Equal((CommandStatus.NumberVoided, 1), (VoidNumber("1").Status, VoidNumber("1").FirstIdOrOffset));
+        var voided = VoidNumber("INV-2026-00001").GetPayload<VoidedNumber>();
+        Assert.Equal("INV-2026-00001", voided.Template.Format(voided.Id));
+        Assert.Equal(
+            (CommandStatus.NumberAlreadyVoided, 1),
+            (VoidNumber("1").Status, VoidNumber("1").GetPayload<VoidedNumber>().Id)
+        );
         var rejected = IssueNumbers(NewYearsEve, key: "order-1");
         Assert.Equal(
             (CommandStatus.NumberVoided, "INV-2026-00001"),
@@ -169,7 +175,7 @@ public sealed class RegisterTests
 
         Assert.Equal(
             new DateOnly(2026, 1, 6),
-            IssueNumbers(new DateOnly(2026, 1, 6), "receipts").NumberTemplate!.DocumentDate
+            IssueNumbers(new DateOnly(2026, 1, 6), "receipts").Ids.Template!.DocumentDate
         );
         _driver.Apply(new SetFormatCommand("receipts", "R{yyyy}-{id}"));
         Assert.Equal("R2027-1", FormatFirstIssuedNumber(IssueNumbers(NewYearsDay, "receipts")));
@@ -195,8 +201,20 @@ public sealed class RegisterTests
         IssueNumbers(NewYearsEve, count: 3, key: "k");
         var archivePosition = _driver.State.Position;
         IssueNumbers(NewYearsEve);
-        Assert.Equal(3, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastIdOrOffset);
-        Assert.Equal(0, _driver.Apply(new ArchiveNumbersCommand("invoices", "", archivePosition)).LastIdOrOffset);
+        Assert.Equal(
+            3,
+            _driver
+                .Apply(new ArchiveNumbersCommand("invoices", "", archivePosition))
+                .GetPayload<ArchivedNumbers>()
+                .Count
+        );
+        Assert.Equal(
+            0,
+            _driver
+                .Apply(new ArchiveNumbersCommand("invoices", "", archivePosition))
+                .GetPayload<ArchivedNumbers>()
+                .Count
+        );
         Assert.Equal(["INV-2026-00004"], ReadInvoiceNumbers().Select(number => number.FormattedNumber));
         Assert.Equal(CommandStatus.NumberArchived, VoidNumber("INV-2026-00002").Status);
         Assert.Equal("INV-2026-00001", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve, key: "k", count: 3)));
@@ -209,7 +227,10 @@ public sealed class RegisterTests
         );
         Assert.Equal(
             1,
-            _driver.Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position)).LastIdOrOffset
+            _driver
+                .Apply(new ArchiveNumbersCommand("invoices", "2026", _driver.State.Position))
+                .GetPayload<ArchivedNumbers>()
+                .Count
         );
         Assert.Equal(0, _driver.State.Registers.RetainedNumberCount);
     }
@@ -231,7 +252,7 @@ public sealed class RegisterTests
             new CreateRegisterCommand("last", "{id}", new PeriodRule(PeriodKind.None), StartId: long.MaxValue - 2)
         );
         Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last", count: 3).Status);
-        Assert.Equal(long.MaxValue - 1, IssueNumbers(NewYearsEve, "last", count: 2).LastIdOrOffset);
+        Assert.Equal(long.MaxValue - 1, IssueNumbers(NewYearsEve, "last", count: 2).Ids.LastId);
         Assert.Equal(CommandStatus.SequenceExhausted, IssueNumbers(NewYearsEve, "last").Status);
         _driver.Apply(new ArchiveNumbersCommand("last", "", _driver.State.Position));
         Assert.Equal(_driver.State.Hash, SnapshotHelpers.LoadStateFromSnapshot(_driver.State.ToSnapshotBytes()).Hash);
@@ -252,7 +273,7 @@ public sealed class RegisterTests
             (CommandStatus.Ok, true),
             (
                 _driver.Apply(command with { RegisterName = "moved" }).Status,
-                _driver.Apply(command with { RegisterName = "moved" }).AlreadyExisted
+                _driver.Apply(command with { RegisterName = "moved" }).Settings.AlreadyExisted
             )
         );
     }
@@ -263,7 +284,7 @@ public sealed class RegisterTests
         _driver.NextIds("plain");
         Assert.Equal(CommandStatus.RegisterNotFound, IssueNumbers(NewYearsEve, "plain").Status);
         Assert.Equal(CommandStatus.DateRequired, _driver.NextIds("invoices").Status);
-        Assert.Equal(CommandStatus.NotFound, IssueNumbers(NewYearsEve, "unknown").Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, IssueNumbers(NewYearsEve, "unknown").Status);
         Assert.Equal(CommandStatus.ConfigurationMismatch, _driver.Apply(new CreateSequenceCommand("invoices")).Status);
         Assert.Equal(CommandStatus.Ok, CreateRegister().Status);
         Assert.Equal(CommandStatus.ConfigurationMismatch, CreateRegister(chronological: true).Status);
@@ -273,17 +294,16 @@ public sealed class RegisterTests
     public void Full_register_rejects_numbers_until_it_is_archived()
     {
         var driver = new StateMachineDriver(new StateLimits { MaxRetainedRegisterNumbers = 3 });
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("a", "{id}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve, 3));
         var hashBefore = driver.State.ComputeHashExcludingApplyProgress();
         Assert.Equal(
-            CommandStatus.RegisterQuotaExceeded,
-            driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).Status
+            QuotaResource.Registers,
+            driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).ExhaustedResource
         );
         Assert.Equal(hashBefore, driver.State.ComputeHashExcludingApplyProgress());
         driver.Apply(new ArchiveNumbersCommand("a", "", driver.State.Position));
-        Assert.Equal(4, driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).FirstIdOrOffset);
+        Assert.Equal(4, driver.Apply(new IssueNumbersCommand("a", NewYearsEve)).Ids.FirstId);
     }
 
     [Fact]
@@ -298,7 +318,7 @@ public sealed class RegisterTests
             restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)).Status
         );
         Assert.Equal(
-            CommandStatus.NumberNotFound,
+            CommandStatus.FormattedNumberRequired,
             restored.Apply(new ReleaseFenceCommand("invoices", LastUsedId: 4)).Status
         );
         restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 10)); // Nobody wants numbers to be left out of a register.
@@ -369,25 +389,39 @@ public sealed class RegisterTests
     public void Fence_release_backfills_lost_numbers_or_skips_them_if_all_are_archived()
     {
         var driver = new StateMachineDriver(new StateLimits { MaxRetainedRegisterNumbers = 100 });
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         driver.Apply(new CreateRegisterCommand("a", "T{yyyy}-{id:000}", new PeriodRule(PeriodKind.None)));
         driver.Apply(new IssueNumbersCommand("a", NewYearsEve));
         Assert.Equal(
             CommandStatus.Ok,
-            driver.State.ReleaseRestoreFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-003"] })
+            driver
+                .State.ApplyDuringRestore(
+                    new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-003"] },
+                    wallClockMs: 0
+                )
+                .Status
         );
         Assert.Equal(
             ["T2026-001", "T2026-002", "T2026-003"],
             ReadAllNumbers(driver.State, "a").Select(number => number.FormattedNumber)
         );
         Assert.Equal(
-            CommandStatus.RegisterQuotaExceeded,
-            driver.State.ReleaseRestoreFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] })
+            QuotaResource.Registers,
+            driver
+                .State.ApplyDuringRestore(
+                    new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] },
+                    wallClockMs: 0
+                )
+                .ExhaustedResource
         );
         driver.Apply(new ArchiveNumbersCommand("a", "", driver.State.Position));
         Assert.Equal(
             CommandStatus.Ok,
-            driver.State.ReleaseRestoreFence(new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] })
+            driver
+                .State.ApplyDuringRestore(
+                    new ReleaseFenceCommand("a") { LastUsedNumbers = ["T2026-3000"] },
+                    wallClockMs: 0
+                )
+                .Status
         );
         Assert.Equal("T2026-3001", FormatFirstIssuedNumber(driver.Apply(new IssueNumbersCommand("a", NewYearsEve))));
         driver.State.CreateSnapshot().VerifyContentHash();
@@ -486,13 +520,13 @@ public sealed class RegisterTests
         _driver.Apply(new VoidNumberCommand("invoices", number, "paper jam"));
 
     private static string FormatFirstIssuedNumber(CommandResult result) =>
-        result.NumberTemplate!.Format(result.FirstIdOrOffset);
+        result.Ids.Template!.Format(result.Ids.FirstId);
 
     private static IEnumerable<string> FormatIssuedNumbers(CommandResult result)
     {
-        for (var id = result.FirstIdOrOffset; id <= result.LastIdOrOffset; id++)
+        for (var id = result.Ids.FirstId; id <= result.Ids.LastId; id++)
         {
-            yield return result.NumberTemplate!.Format(id);
+            yield return result.Ids.Template!.Format(id);
         }
     }
 }

@@ -19,7 +19,6 @@ public sealed class RestoreFenceTests
 
     public RestoreFenceTests()
     {
-        ApplyAndReloadFromSnapshot(new RaiseFeatureLevelCommand(FeatureLevel.NumberRegisters));
         ApplyAndReloadFromSnapshot(BuildCreateMonthlyRegisterCommand("inv"));
         IssueNumberOrGetStatusName(SeptemberDate);
         IssueNumberOrGetStatusName(OctoberDate, key: "order-1");
@@ -112,7 +111,7 @@ public sealed class RestoreFenceTests
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids") { AllowNewNamesOrPeriods = true })
         );
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.SequenceNotFound,
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("other") { AllowNewNamesOrPeriods = true })
         );
         Assert.Equal(
@@ -160,7 +159,7 @@ public sealed class RestoreFenceTests
         BackUpAndRestoreState();
         ApplyAndReloadFromSnapshot(new CreateSequenceCommand("declared"));
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.SequenceNotFound,
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("later", SkipIdCount: 100))
         );
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("", SkipIdCount: 100));
@@ -223,7 +222,7 @@ public sealed class RestoreFenceTests
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true }); // Only its known periods stay fenced.
         BackUpAndRestoreState();
         Assert.Equal(
-            CommandStatus.FencedAfterRestore,
+            CommandStatus.LastNumberRequired,
             ApplyAndReloadFromSnapshot(new ReleaseFenceCommand(name, SkipIdCount: skipCount))
         );
         Assert.Equal(
@@ -247,7 +246,7 @@ public sealed class RestoreFenceTests
         );
         Assert.All(["ids", "inv"], name =>
             Assert.Equal(
-                CommandStatus.ConfigurationMismatch,
+                CommandStatus.SequenceAlreadyUsed,
                 ApplyAndReloadFromSnapshot(new ReleaseFenceCommand(name) { IsSequenceNeverUsed = true })
             )
         );
@@ -309,7 +308,7 @@ public sealed class RestoreFenceTests
     }
 
     [Theory]
-    [InlineData(5, CommandStatus.NotFound)]
+    [InlineData(5, CommandStatus.SequenceNotFound)]
     [InlineData(10, CommandStatus.Ok)]
     public void Removed_name_stays_fenced_until_its_last_ID_can_be_recorded(long lastUsedId, CommandStatus status)
     {
@@ -328,7 +327,7 @@ public sealed class RestoreFenceTests
     {
         BackUpAndRestoreState();
         var newFormat = new ReleaseFenceCommand("inv") { LastUsedNumbers = ["RE-202612-005"] };
-        Assert.Equal(CommandStatus.NumberNotFound, ApplyAndReloadFromSnapshot(newFormat));
+        Assert.Equal(CommandStatus.FormattedNumberRequired, ApplyAndReloadFromSnapshot(newFormat));
         ReleaseFenceWithLastNumbers("INV-202611-002");
         ApplyAndReloadFromSnapshot(new SetFormatCommand("inv", "RE-{yyyy}{MM}-{id:000}"));
         Assert.Equal(FencedStatusName, IssueNumberOrGetStatusName(DecemberDate));
@@ -347,7 +346,7 @@ public sealed class RestoreFenceTests
         ReleaseFenceWithLastNumbers("INV-202610-001");
         ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("ids"));
         ApplyAndReloadFromSnapshot(ReleaseAllFencesCommand);
-        Assert.True(_driver.State.Sequences.RestoreFences.IsEmpty);
+        Assert.True(((SequenceTable)_driver.State.Sequences).RestoreFences.IsEmpty);
         Assert.Equal("INV-202611-001", IssueNumberOrGetStatusName(NovemberDate));
     }
 
@@ -366,7 +365,7 @@ public sealed class RestoreFenceTests
         }
 
         Assert.All(Enumerable.Range(1, 8), number => Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(number)));
-        Assert.Equal(CommandStatus.SequenceQuotaExceeded, CreateReleaseAndRemove(9));
+        Assert.Equal(CommandStatus.QuotaExceeded, CreateReleaseAndRemove(9));
 
         driver.Apply(ReleaseFenceForNewNamesCommand);
         Assert.Equal(CommandStatus.Ok, CreateReleaseAndRemove(10));
@@ -400,14 +399,12 @@ public sealed class RestoreFenceTests
     private string IssueNumberOrGetStatusName(DateOnly date, string name = "inv", string? key = null)
     {
         var result = _driver.Apply(new IssueNumbersCommand(name, date, IdempotencyKey: key));
-        return result.Status == CommandStatus.Ok
-            ? result.NumberTemplate!.Format(result.FirstIdOrOffset)
-            : $"{result.Status}";
+        return result.Status == CommandStatus.Ok ? result.Ids.Template!.Format(result.Ids.FirstId) : $"{result.Status}";
     }
 
     private string NextIdOrGetStatusName(string name)
     {
         var result = _driver.NextIds(name);
-        return result.Status == CommandStatus.Ok ? $"{result.FirstIdOrOffset}" : $"{result.Status}";
+        return result.Status == CommandStatus.Ok ? $"{result.Ids.FirstId}" : $"{result.Status}";
     }
 }

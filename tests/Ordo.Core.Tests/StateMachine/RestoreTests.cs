@@ -11,7 +11,6 @@ public sealed class RestoreTests
 
     public RestoreTests()
     {
-        _driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
         _driver.NextIds("a", 10);
         _driver.NextIds("b", key: "k");
         _driver.Apply(new CreateSequenceCommand("tens", 10, 10));
@@ -22,20 +21,23 @@ public sealed class RestoreTests
     {
         var restored = BackUpAndRestoreIntoNewDriver();
         var rejected = restored.NextIds("a");
-        Assert.Equal((CommandStatus.FencedAfterRestore, 11), (rejected.Status, rejected.FirstIdOrOffset));
+        Assert.Equal(
+            (CommandStatus.FencedAfterRestore, 11),
+            (rejected.Status, rejected.GetPayload<FencedSequence>().NextId)
+        );
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             restored.NextIds("new since the backup".Replace(' ', '.')).Status
         );
-        Assert.Equal(1, restored.NextIds("b", key: "k").FirstIdOrOffset); // What the backup knows is answered again.
+        Assert.Equal(1, restored.NextIds("b", key: "k").Ids.FirstId); // What the backup knows is answered again.
 
         Assert.Equal(CommandStatus.Ok, restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)).Status);
-        Assert.Equal(501, restored.NextIds("a").FirstIdOrOffset);
+        Assert.Equal(501, restored.NextIds("a").Ids.FirstId);
         restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)); // Saying it twice skips nothing,
         restored.Apply(new ReleaseFenceCommand("a", SkipIdCount: 500));
-        Assert.Equal(502, restored.NextIds("a").FirstIdOrOffset);
+        Assert.Equal(502, restored.NextIds("a").Ids.FirstId);
         restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 900)); // and saying it better counts.
-        Assert.Equal(901, restored.NextIds("a").FirstIdOrOffset);
+        Assert.Equal(901, restored.NextIds("a").Ids.FirstId);
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("b").Status);
     }
 
@@ -48,7 +50,7 @@ public sealed class RestoreTests
     {
         var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("tens", lastUsedId, skipCount));
-        Assert.Equal(expectedNextId, restored.NextIds("tens").FirstIdOrOffset);
+        Assert.Equal(expectedNextId, restored.NextIds("tens").Ids.FirstId);
     }
 
     [Fact]
@@ -56,7 +58,7 @@ public sealed class RestoreTests
     {
         var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("c", LastUsedId: 70));
-        Assert.Equal(71, restored.NextIds("c").FirstIdOrOffset);
+        Assert.Equal(71, restored.NextIds("c").Ids.FirstId);
     }
 
     [Fact]
@@ -65,12 +67,12 @@ public sealed class RestoreTests
         var restored = BackUpAndRestoreIntoNewDriver();
         restored.Apply(new ReleaseFenceCommand("a"));
         restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 100));
-        Assert.Equal((11, 102), (restored.NextIds("a").FirstIdOrOffset, restored.NextIds("b").FirstIdOrOffset));
+        Assert.Equal((11, 102), (restored.NextIds("a").Ids.FirstId, restored.NextIds("b").Ids.FirstId));
 
         // Of a name that the backup does not know nobody has said how many ids it has given.
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("c").Status);
         restored.Apply(new ReleaseFenceCommand(""));
-        Assert.Equal(1, restored.NextIds("c").FirstIdOrOffset);
+        Assert.Equal(1, restored.NextIds("c").Ids.FirstId);
         Assert.Empty(restored.State.Sequences.ListActiveRestoreFences());
     }
 
@@ -111,10 +113,7 @@ public sealed class RestoreTests
             {
                 Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds(name).Status);
                 restored.Apply(new ReleaseFenceCommand(name, lastUsedId));
-                Assert.True(
-                    restored.NextIds(name).FirstIdOrOffset > lastUsedId,
-                    $"{name} gives an id twice, seed {seed}."
-                );
+                Assert.True(restored.NextIds(name).Ids.FirstId > lastUsedId, $"{name} gives an id twice, seed {seed}.");
             }
 
             void IssueRandomIds(StateMachineDriver target, int requestCount)
@@ -122,7 +121,7 @@ public sealed class RestoreTests
                 for (; requestCount > 0; requestCount--)
                 {
                     var name = $"s{random.Next(5)}";
-                    lastIssued[name] = target.NextIds(name, random.Next(1, 4)).LastIdOrOffset;
+                    lastIssued[name] = target.NextIds(name, random.Next(1, 4)).Ids.LastId;
                 }
             }
         }
@@ -144,7 +143,10 @@ public sealed class RestoreTests
         var result = new StateMachineDriver(
             SnapshotHelpers.LoadStateFromSnapshot(restored.State.ToSnapshotBytes())
         ).NextIds("gone");
-        Assert.Equal((status, expectedNextId), (result.Status, result.FirstIdOrOffset));
+        Assert.Equal(
+            (status, expectedNextId),
+            (result.Status, (result.Payload as RemovedSequence)?.NextId ?? result.Ids.FirstId)
+        );
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class SequenceTests
         var result = _driver.NextIds(count: 3);
 
         Assert.Equal((100, 120), AssertOkAndGetIdRange(result));
-        Assert.Equal(10, result.SequenceStep);
+        Assert.Equal(10, result.Ids.Step);
         Assert.Equal(120, _driver.GetSequence().LastId);
     }
 
@@ -53,7 +53,7 @@ public sealed class SequenceTests
     [Fact]
     public void Missing_sequence_is_created_only_on_request()
     {
-        Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false).Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, _driver.NextIds(create: false).Status);
         Assert.Equal(0, _driver.State.Sequences.Count);
         Assert.Equal((1, 1), AssertOkAndGetIdRange(_driver.NextIds(create: true)));
         Assert.Equal((2, 2), AssertOkAndGetIdRange(_driver.NextIds(create: false)));
@@ -63,17 +63,15 @@ public sealed class SequenceTests
     public void Creating_an_identical_sequence_succeeds_and_reports_that_it_existed()
     {
         var create = new CreateSequenceCommand("a", 5, 2);
-        Assert.Equal(
-            (CommandStatus.Ok, false),
-            (_driver.Apply(create).Status, _driver.Apply(new RemoveSequenceCommand("b")).AlreadyExisted)
-        );
+        var created = _driver.Apply(create);
+        Assert.Equal((CommandStatus.Ok, false), (created.Status, created.Settings.AlreadyExisted));
         _driver.NextIds(count: 3);
 
         var recreated = _driver.Apply(create);
 
         Assert.Equal(CommandStatus.Ok, recreated.Status);
-        Assert.True(recreated.AlreadyExisted);
-        Assert.Equal((5, 2, 9), (recreated.SequenceStart, recreated.SequenceStep, recreated.LastIdOrOffset));
+        Assert.True(recreated.Settings.AlreadyExisted);
+        Assert.Equal((5, 2, 9), (recreated.Settings.StartId, recreated.Settings.Step, recreated.Settings.LastId));
         Assert.Equal(9, _driver.GetSequence().LastId);
     }
 
@@ -94,7 +92,7 @@ public sealed class SequenceTests
         Assert.Equal(CommandStatus.ConfigurationMismatch, result.Status);
         Assert.Equal(
             (5, 2, IdempotencyKeyRules.DefaultRetentionMs),
-            (result.SequenceStart, result.SequenceStep, result.IdempotencyKeyRetentionMs)
+            (result.Settings.StartId, result.Settings.Step, result.Settings.KeyRetentionMs)
         );
     }
 
@@ -105,7 +103,7 @@ public sealed class SequenceTests
         var recreated = _driver.Apply(new CreateSequenceCommand("a"));
         Assert.Equal(
             (CommandStatus.Ok, true, 1000),
-            (recreated.Status, recreated.AlreadyExisted, recreated.IdempotencyKeyRetentionMs)
+            (recreated.Status, recreated.Settings.AlreadyExisted, recreated.Settings.KeyRetentionMs)
         );
     }
 
@@ -125,19 +123,22 @@ public sealed class SequenceTests
     {
         _driver.NextIds(count: 10);
         Assert.Equal(CommandStatus.Ok, _driver.Apply(new RemoveSequenceCommand("a")).Status);
-        Assert.Equal(CommandStatus.NotFound, _driver.Apply(new RemoveSequenceCommand("a")).Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, _driver.Apply(new RemoveSequenceCommand("a")).Status);
         Assert.False(_driver.State.Sequences.TryGet("a", out _));
         Assert.Equal(
             (CommandStatus.SequenceRemoved, 11),
-            (_driver.NextIds().Status, _driver.NextIds(key: "k").FirstIdOrOffset)
+            (_driver.NextIds().Status, _driver.NextIds(key: "k").GetPayload<RemovedSequence>().NextId)
         );
-        Assert.Equal(CommandStatus.NotFound, _driver.NextIds(create: false).Status);
+        Assert.Equal(CommandStatus.SequenceNotFound, _driver.NextIds(create: false).Status);
         Assert.Equal((0, 0), (_driver.State.Sequences.Count, _driver.State.IdempotencyKeyCount));
 
         var created = _driver.Apply(new CreateSequenceCommand("a"));
-        Assert.Equal((CommandStatus.Ok, false, 11), (created.Status, created.AlreadyExisted, created.FirstIdOrOffset));
+        Assert.Equal(
+            (CommandStatus.Ok, false, 11),
+            (created.Status, created.Settings.AlreadyExisted, created.Settings.NextIdBeforeRemoval)
+        );
         Assert.Equal((1, 1), AssertOkAndGetIdRange(_driver.NextIds()));
-        Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).FirstIdOrOffset);
+        Assert.Equal(0, _driver.Apply(new CreateSequenceCommand("a")).Settings.NextIdBeforeRemoval);
     }
 
     [Fact]
@@ -184,7 +185,7 @@ public sealed class SequenceTests
     private static (long First, long Last) AssertOkAndGetIdRange(CommandResult result)
     {
         Assert.Equal(CommandStatus.Ok, result.Status);
-        return (result.FirstIdOrOffset, result.LastIdOrOffset);
+        return (result.Ids.FirstId, result.Ids.LastId);
     }
 
     private IEnumerable<string> ListSequenceNames(string after, int limit) =>

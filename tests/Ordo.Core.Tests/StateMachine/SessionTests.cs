@@ -21,8 +21,8 @@ public sealed class SessionTests
 
         var retry = ApplyNextIdsInSession(id, 1, 1);
 
-        Assert.Equal((1, false), (first.FirstIdOrOffset, first.IsReplayed));
-        Assert.Equal(first with { IsReplayed = true }, retry);
+        Assert.Equal((1, false), (first.Ids.FirstId, first.IsReplayed));
+        Assert.Equal(first with { Replay = ReplaySource.Session }, retry);
         Assert.Equal(2, _driver.GetSequence().LastId);
     }
 
@@ -34,8 +34,8 @@ public sealed class SessionTests
         _driver.NextIds();
         var retry = _driver.Apply(new NextIdsCommand("a", CreateIfMissing: false), new SessionRequestId(id, 1, 1));
 
-        Assert.Equal(CommandStatus.NotFound, rejected.Status);
-        Assert.Equal(rejected with { IsReplayed = true }, retry);
+        Assert.Equal(CommandStatus.SequenceNotFound, rejected.Status);
+        Assert.Equal(rejected with { Replay = ReplaySource.Session }, retry);
     }
 
     [Fact]
@@ -44,11 +44,11 @@ public sealed class SessionTests
         var id = _driver.OpenSession();
         Assert.Equal(
             [1, 2, 3],
-            new[] { 3UL, 1UL, 2UL }.Select(number => ApplyNextIdsInSession(id, number, 1).FirstIdOrOffset)
+            new[] { 3UL, 1UL, 2UL }.Select(number => ApplyNextIdsInSession(id, number, 1).Ids.FirstId)
         );
         Assert.Equal(
             [2, 3, 1],
-            new[] { 1UL, 2UL, 3UL }.Select(number => ApplyNextIdsInSession(id, number, 1).FirstIdOrOffset)
+            new[] { 1UL, 2UL, 3UL }.Select(number => ApplyNextIdsInSession(id, number, 1).Ids.FirstId)
         );
         Assert.Equal(3, _driver.GetSequence().LastId);
     }
@@ -66,7 +66,7 @@ public sealed class SessionTests
         Assert.Equal(CommandStatus.ResponseDiscarded, ApplyNextIdsInSession(id, 1, 1).Status);
         Assert.Equal(
             (3, true),
-            (ApplyNextIdsInSession(id, 3, 1).FirstIdOrOffset, ApplyNextIdsInSession(id, 3, 3).IsReplayed)
+            (ApplyNextIdsInSession(id, 3, 1).Ids.FirstId, ApplyNextIdsInSession(id, 3, 3).IsReplayed)
         );
         Assert.Equal(3, _driver.GetSequence().LastId);
     }
@@ -252,7 +252,7 @@ public sealed class SessionTests
         Assert.Equal(
             first with
             {
-                IsReplayed = true,
+                Replay = ReplaySource.Session,
             },
             _driver.Apply(new NextIdsCommand("a"), new SessionRequestId(id, 1, 1))
         );
@@ -270,10 +270,10 @@ public sealed class SessionTests
         var reused = _driver.Apply(next with { Count = 2 }, new SessionRequestId(id, 3, 1));
         var withoutSession = _driver.Apply(next);
 
-        Assert.Equal(first with { IsReplayed = true }, sameNumber);
-        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, sameKey);
+        Assert.Equal(first with { Replay = ReplaySource.Session }, sameNumber);
+        Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, sameKey);
         Assert.Equal(CommandStatus.IdempotencyKeyReused, reused.Status);
-        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, withoutSession);
+        Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, withoutSession);
         Assert.Equal(1, _driver.GetSequence().LastId);
     }
 
@@ -309,7 +309,7 @@ public sealed class SessionTests
             _driver.EncodeCommand(new Origin(new Primitives.MemberId(3), 1, 1), new NextIdsCommand("a"), request)
         );
 
-        Assert.Equal(first.Result with { IsReplayed = true }, second.Result);
+        Assert.Equal(first.Result with { Replay = ReplaySource.Session }, second.Result);
         Assert.Equal(1, _driver.GetSequence().LastId);
     }
 

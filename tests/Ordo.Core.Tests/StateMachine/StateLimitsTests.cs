@@ -9,8 +9,8 @@ public sealed class StateLimitsTests
         driver.NextIds("a");
         driver.NextIds("b");
 
-        Assert.Equal(CommandStatus.SequenceQuotaExceeded, driver.NextIds("c").Status);
-        Assert.Equal(CommandStatus.SequenceQuotaExceeded, driver.Apply(new CreateSequenceCommand("c")).Status);
+        Assert.Equal(QuotaResource.Sequences, driver.NextIds("c").ExhaustedResource);
+        Assert.Equal(QuotaResource.Sequences, driver.Apply(new CreateSequenceCommand("c")).ExhaustedResource);
         Assert.Equal(CommandStatus.Ok, driver.NextIds("a").Status);
         driver.Apply(new RemoveSequenceCommand("b"));
         Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status);
@@ -32,7 +32,7 @@ public sealed class StateLimitsTests
         Assert.Equal(CommandStatus.Ok, driver.NextIds("c").Status); // Now there is room for one removed name, which is b.
         Assert.Equal(CommandStatus.SequenceRemoved, driver.NextIds("b").Status);
         Assert.Equal(CommandStatus.Ok, driver.NextIds("a").Status);
-        Assert.Equal(CommandStatus.SequenceQuotaExceeded, driver.NextIds("b").Status);
+        Assert.Equal(QuotaResource.Sequences, driver.NextIds("b").ExhaustedResource);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class StateLimitsTests
         var first = driver.OpenSession();
         driver.OpenSession();
 
-        Assert.Equal(CommandStatus.SessionQuotaExceeded, driver.Apply(new OpenSessionCommand()).Status);
+        Assert.Equal(QuotaResource.Sessions, driver.Apply(new OpenSessionCommand()).ExhaustedResource);
         Assert.Equal(CommandStatus.Ok, driver.Apply(new NextIdsCommand("a"), new SessionRequestId(first, 1, 1)).Status);
         driver.ClusterTimeMs += StateMachineDriver.DayMs + 1;
         Assert.Equal(CommandStatus.Ok, driver.Apply(new OpenSessionCommand()).Status);
@@ -58,7 +58,7 @@ public sealed class StateLimitsTests
         SendRequest(greedy, 2, 1);
         SendRequest(modest, 1, 1);
 
-        Assert.Equal(CommandStatus.ResponseQuotaExceeded, SendRequest(greedy, 3, 1).Status);
+        Assert.Equal(QuotaResource.Responses, SendRequest(greedy, 3, 1).ExhaustedResource);
         Assert.Equal(3, driver.GetSequence().LastId);
         Assert.Equal(CommandStatus.Ok, SendRequest(modest, 2, 2).Status);
         Assert.Equal(CommandStatus.Ok, SendRequest(greedy, 3, 3).Status);
@@ -85,7 +85,7 @@ public sealed class StateLimitsTests
     }
 
     [Fact]
-    public void Issuing_an_ID_does_not_allocate_memory()
+    public void Issuing_an_ID_allocates_only_its_payload_and_its_event()
     {
         var driver = new StateMachineDriver();
         var commands = Enumerable
@@ -108,8 +108,8 @@ public sealed class StateLimitsTests
             driver.State.Apply(command);
         }
 
-        // The smallest object for each of the 1 000 ids would be 24 000 bytes; a few hundred may be the runtime's own.
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 0, 8_000);
+        // The two objects take 96 bytes. The smallest additional object for each of the 1,000 IDs would add 24,000.
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - allocatedBefore, 0, 96_000 + 8_000);
         Assert.Equal(2000, driver.GetSequence("invoices").LastId);
     }
 }

@@ -21,6 +21,9 @@ internal sealed class StateMachineDriver(OrdoState state)
 
     public OrdoState State { get; } = state;
 
+    /// <summary>The events of all commands so far.</summary>
+    public List<StateEvent> Events { get; } = [];
+
     /// <summary>The clock of the proposer.</summary>
     public long ClusterTimeMs { get; set; } = state.ClusterTimeMs == 0 ? 1_700_000_000_000 : state.ClusterTimeMs;
 
@@ -65,7 +68,8 @@ internal sealed class StateMachineDriver(OrdoState state)
     public CommandResult Apply(Command command, SessionRequestId? sessionRequestId = null)
     {
         var applied = State.Apply(
-            EncodeCommand(new Origin(new MemberId(1), 1, ++_lastCommandNumber), command, sessionRequestId)
+            EncodeCommand(new Origin(new MemberId(1), 1, ++_lastCommandNumber), command, sessionRequestId),
+            Events
         );
         Assert.Equal(ApplyOutcome.Applied, applied.Outcome);
         return applied.Result;
@@ -109,9 +113,9 @@ internal static class SnapshotHelpers
         return writer.ToArray();
     }
 
-    public static OrdoState LoadStateFromSnapshot(byte[] snapshot)
+    public static OrdoState LoadStateFromSnapshot(byte[] snapshot, ModuleSet? modules = null)
     {
-        var loader = new StateSnapshotLoader();
+        var loader = new StateSnapshotLoader(modules);
         loader.LoadChunk(snapshot);
         return loader.VerifyCompleteAndGetState();
     }
@@ -135,7 +139,11 @@ internal static class StateInspectionExtensions
         var progressHash = new IncrementalStateHash();
         progressHash.Add(new ApplyProgressRow(state.Position, state.ClusterTimeMs, state.Hash.ResultChainHash));
         var (incarnation, number) = state.GetLastAppliedCommandId(new MemberId(1));
-        progressHash.Add(new LastAppliedCommandRow(new MemberId(1), incarnation, number));
+        if (number > 0)
+        {
+            progressHash.Add(new LastAppliedCommandRow(new MemberId(1), incarnation, number));
+        }
+
         return state.Hash.ContentHash - progressHash.Value;
     }
 
@@ -147,13 +155,32 @@ internal static class StateInspectionExtensions
         out CommandResult result
     )
     {
-        var found = state.Sessions.TryFindResponse(
+        var found = ((SessionTable)state.Sessions).TryFindResponse(
             sessionRequestId,
             number,
             new CommandContext(state.Position, state.ClusterTimeMs),
             out var response
         );
-        result = found ? response.Result : default;
+        result = found ? response.ReadResult(state.Registry.Results) : default;
         return found;
+    }
+}
+
+/// <summary>Short names for payloads. Each throws if the result has a payload of another type.</summary>
+internal static class ResultExtensions
+{
+    extension(CommandResult result)
+    {
+        public IssuedIds Ids => result.GetPayload<IssuedIds>();
+
+        public PublishedOffsets Offsets => result.GetPayload<PublishedOffsets>();
+
+        public SequenceSettings Settings => result.GetPayload<SequenceSettings>();
+
+        public ulong SessionId => result.GetPayload<OpenedSession>().SessionId;
+
+        public QuotaResource ExhaustedResource => result.GetPayload<ExceededQuota>().Resource;
+
+        public QuotaScope ExhaustedScope => result.GetPayload<ExceededQuota>().Scope;
     }
 }

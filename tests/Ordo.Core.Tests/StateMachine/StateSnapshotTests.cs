@@ -5,7 +5,7 @@ namespace Ordo.StateMachine.Tests;
 public sealed class StateSnapshotTests
 {
     private const int CommandsPerSeed = 2000;
-    private const string DefaultQuotasRecordHex = "19 8080808001 808080C002";
+    private const string DefaultQuotasRecordHex = "01 8080808001 808080C002";
 
     [Fact]
     public void Same_commands_produce_identical_snapshots()
@@ -154,9 +154,9 @@ public sealed class StateSnapshotTests
     {
         var snapshot = new OrdoState().ToSnapshotBytes();
         snapshot[0] = StateSnapshot.FormatVersion + 1;
-        var exception = Assert.Throws<StateCorruptException>(() => SnapshotHelpers.LoadStateFromSnapshot(snapshot));
+        var exception = Assert.Throws<SnapshotFormatException>(() => SnapshotHelpers.LoadStateFromSnapshot(snapshot));
         Assert.Equal(
-            $"The state image has format version {StateSnapshot.FormatVersion + 1}; this program reads only version {StateSnapshot.FormatVersion}. Use the version of Ordo that wrote it.",
+            $"The snapshot has format version {StateSnapshot.FormatVersion + 1}, but this version of Ordo reads only format version {StateSnapshot.FormatVersion}. Use the version of Ordo that wrote it.",
             exception.Message
         );
     }
@@ -263,22 +263,26 @@ public sealed class StateSnapshotTests
         var digest = FormatUInt64AsHex(Hash64.Compute(Convert.FromHexString("01 026162 02 01 016B".Replace(" ", ""))));
         AssertSnapshotRecordsHex(
             driver.State,
+            SectionHeaderHex("core"),
             $"01 0500000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
-            "02 01000000 0100000000000000 0500000000000000",
-            "03 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
-            "04 01 6B 05 0A B817 00",
-            "05 0200000000000000 E803000000000000 0600000000000000 00",
-            $"06 0700000000000000 {digest} 01 00 2B 14 1E 0A F02E",
-            "07 0500000000000000 01 63 0600000000000000 00",
-            DefaultQuotasRecordHex
+            "02 01",
+            "03 01000000 0100000000000000 0500000000000000",
+            SectionHeaderHex("quotas"),
+            DefaultQuotasRecordHex,
+            SectionHeaderHex("sessions"),
+            "01 0200000000000000 E803000000000000 0600000000000000 00",
+            $"02 0700000000000000 {digest} 01 00 10 14 1E 0A F02E 00",
+            SectionHeaderHex("sequences"),
+            "01 02 6162 0A00000000000000 0500000000000000 0F00000000000000 D007000000000000 00 00",
+            "02 01 6B 05 0A B817 00",
+            "03 0500000000000000 01 63 0600000000000000 00"
         );
     }
 
     [Fact]
-    public void Level_2_encoding_matches_the_documented_format()
+    public void Topic_encoding_matches_the_documented_format()
     {
         var driver = new StateMachineDriver { ClusterTimeMs = 1000, WallClockMs = 2000 };
-        driver.Apply(new RaiseFeatureLevelCommand(2));
         var publish = new PublishCommand(
             "ab",
             [new MessageContent("x"u8.ToArray(), "t"), new MessageContent(default)],
@@ -294,26 +298,27 @@ public sealed class StateSnapshotTests
 
         var writer = new ByteWriter();
         writer.WriteVarUInt64(
-            Hash64.Compute(
-                Convert.FromHexString("30" + "026162" + "01" + "016B" + "02" + "0174" + "0178" + "00" + "00")
-            )
+            Hash64.Compute(Convert.FromHexString("01" + "016B" + "02" + "0174" + "0178" + "00" + "00"))
         );
         var digest = Convert.ToHexString(writer.WrittenSpan);
         AssertSnapshotRecordsHex(
             driver.State,
-            $"01 0800000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
-            "02 01000000 0100000000000000 0800000000000000",
-            "08 02",
-            $"09 02 6162 {FormatUInt64AsHex(TopicIds.Create(2, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
-            "0A 01 D00F E807 00 0174 78",
-            "0A 02 D00F E807 00 00",
-            $"0B 01 6B {digest} 01 E88FB2A002 00",
-            "0C 0172 0300000000000000 00",
-            "0D 0200000000000000",
-            "0E 0700000000000000 00000000 0000000000000000 79",
-            "0F 0700000000000000 0100000000000000",
-            "0E 0800000000000000 00000000 0000000000000000 7A",
-            DefaultQuotasRecordHex
+            SectionHeaderHex("core"),
+            $"01 0700000000000000 E803000000000000 {FormatUInt64AsHex(driver.State.Hash.ResultChainHash)}",
+            "02 01",
+            "03 01000000 0100000000000000 0700000000000000",
+            SectionHeaderHex("quotas"),
+            DefaultQuotasRecordHex,
+            SectionHeaderHex("topics"),
+            $"01 02 6162 {FormatUInt64AsHex(TopicIds.Create(1, 2000))} 0100000000000000 0500000000000000 5802000000000000 581B000000000000 00 00",
+            "02 01 D00F E807 00 0174 78",
+            "02 02 D00F E807 00 00",
+            $"03 01 6B {digest} 01 E88FB2A002 00",
+            "04 0172 0300000000000000 00",
+            "05 0200000000000000",
+            "06 0700000000000000 00000000 0000000000000000 79",
+            "07 0700000000000000 0100000000000000",
+            "06 0800000000000000 00000000 0000000000000000 7A"
         );
     }
 
@@ -325,8 +330,11 @@ public sealed class StateSnapshotTests
             .Append($"FF {FormatUInt64AsHex((ulong)records.Length)} {FormatUInt64AsHex(state.Hash.ContentHash)}")
             .Select(record => record.Replace(" ", ""))
             .Select(record => $"{record.Length / 2:X2}{record}");
-        Assert.Equal("08" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
+        Assert.Equal("09" + string.Concat(expected), Convert.ToHexString(state.ToSnapshotBytes()));
     }
+
+    private static string SectionHeaderHex(string name) =>
+        $"00 {name.Length:X2} {Convert.ToHexString(System.Text.Encoding.ASCII.GetBytes(name))} 01";
 
     private static string FormatUInt64AsHex(ulong value) => Convert.ToHexString(BitConverter.GetBytes(value));
 
@@ -371,7 +379,7 @@ public sealed class StateSnapshotTests
             SnapshotHelpers.LoadStateFromSnapshot(snapshot, RandomCommandWorkload.SmallStateLimits);
             return false;
         }
-        catch (StateCorruptException)
+        catch (Exception failure) when (failure is StateCorruptException or SnapshotFormatException)
         {
             return true;
         }

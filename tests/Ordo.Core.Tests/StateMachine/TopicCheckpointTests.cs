@@ -52,7 +52,7 @@ public sealed class TopicCheckpointTests
         );
         Assert.Equal(CommandStatus.Ok, SealCheckpoint(8, partCount: 1, offset: 1));
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.TopicNotFound,
             _topicDriver.ApplyExpectingNoChange(new SealCheckpointCommand("u", 8, 1, 1))
         );
     }
@@ -121,25 +121,33 @@ public sealed class TopicCheckpointTests
         _topicDriver.Publish("a", "b");
         _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 28;
         Assert.Equal(
-            CommandStatus.MessageQuotaExceeded,
-            _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
+            QuotaResource.Messages,
+            _topicDriver
+                .GetResultExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
+                .ExhaustedResource
         );
         Assert.Equal(
-            CommandStatus.MessageQuotaExceeded,
-            _topicDriver.ApplyExpectingNoChange(new PublishCommand("u", [new MessageContent(default)]))
+            QuotaResource.Messages,
+            _topicDriver
+                .GetResultExpectingNoChange(new PublishCommand("u", [new MessageContent(default)]))
+                .ExhaustedResource
         );
         Assert.Equal(
-            CommandStatus.MessageQuotaExceeded,
-            _topicDriver.ApplyExpectingNoChange(CreateCheckpointPartCommand(7, 0, "a part that is far too long"))
+            QuotaResource.Messages,
+            _topicDriver
+                .GetResultExpectingNoChange(CreateCheckpointPartCommand(7, 0, "a part that is far too long"))
+                .ExhaustedResource
         );
 
         _topicDriver.SetRetention(new TopicRetention(MaxMessages: 2));
         Assert.Equal(
-            CommandStatus.MessageQuotaExceeded,
-            _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(new byte[100])]))
+            QuotaResource.Messages,
+            _topicDriver
+                .GetResultExpectingNoChange(new PublishCommand("t", [new MessageContent(new byte[100])]))
+                .ExhaustedResource
         );
         Assert.Equal("1a 2b", _topicDriver.FormatRetainedMessages());
-        Assert.Equal((3, 3), (_topicDriver.Publish("c").LastIdOrOffset, _topicDriver.TopicDescription.LastOffset));
+        Assert.Equal((3, 3), (_topicDriver.Publish("c").Offsets.LastOffset, _topicDriver.TopicDescription.LastOffset));
         Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
     }
 
@@ -149,12 +157,14 @@ public sealed class TopicCheckpointTests
         _topicDriver.Publish("a", "b", "c");
         _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes + 20;
         Assert.Equal(
-            CommandStatus.MessageQuotaExceeded,
-            _topicDriver.ApplyExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
+            QuotaResource.Messages,
+            _topicDriver
+                .GetResultExpectingNoChange(new PublishCommand("t", [new MessageContent(default)]))
+                .ExhaustedResource
         );
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "all")).Status);
         Assert.Equal(CommandStatus.Ok, SealCheckpoint(7, partCount: 1, offset: 3));
-        Assert.Equal(4, _topicDriver.Publish("d").LastIdOrOffset);
+        Assert.Equal(4, _topicDriver.Publish("d").Offsets.LastOffset);
     }
 
     [Fact]
@@ -175,7 +185,7 @@ public sealed class TopicCheckpointTests
         );
         _topicDriver.Publish("e");
         Assert.Equal("3c 4d 5e", _topicDriver.FormatRetainedMessages());
-        Assert.Equal(CommandStatus.MessageQuotaExceeded, _topicDriver.Publish(new string('f', 20)).Status);
+        Assert.Equal(QuotaResource.Messages, _topicDriver.Publish(new string('f', 20)).ExhaustedResource);
         Assert.Equal("4d 5e", _topicDriver.FormatRetainedMessages());
     }
 
@@ -198,8 +208,10 @@ public sealed class TopicCheckpointTests
         _topicDriver.Apply(CreateCheckpointPartCommand(7, 0, "one"));
         _topicDriver.TopicQuotaBytes = _topicDriver.State.Topics.TotalSizeBytes;
         Assert.Equal(
-            CommandStatus.MessageQuotaExceeded,
-            _topicDriver.ApplyExpectingNoChange(CreateCheckpointPartCommand(8, 0, new string('4', 40)))
+            QuotaResource.Messages,
+            _topicDriver
+                .GetResultExpectingNoChange(CreateCheckpointPartCommand(8, 0, new string('4', 40)))
+                .ExhaustedResource
         );
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(CreateCheckpointPartCommand(8, 0, "two")).Status);
         Assert.Equal(CommandStatus.Ok, SealCheckpoint(8, partCount: 1, offset: 1));

@@ -48,32 +48,46 @@ public sealed class TopicTests
     }
 
     [Fact]
-    public void Topics_require_feature_level_2()
+    public void Publish_at_another_offset_than_expected_is_rejected_and_changes_nothing()
     {
-        var driver = new StateMachineDriver();
-        var publish = new PublishCommand("t", [new MessageContent(default)]);
-        Assert.Equal(CommandStatus.FeatureLevelTooLow, driver.Apply(publish).Status);
-        Assert.Equal((0, FeatureLevel.Initial), (driver.State.Topics.Count, driver.State.ClusterFeatureLevel.Current));
-
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
-        Assert.Equal(CommandStatus.Ok, driver.Apply(publish).Status);
+        var publish = new PublishCommand("t", [new MessageContent(default)], IdempotencyKey: "k", ExpectedOffset: 2);
+        Assert.Equal(Mismatch(nextOffset: 1), _topicDriver.GetResultExpectingNoChange(publish));
+        _topicDriver.Publish("a");
         Assert.Equal(
-            FeatureLevel.Topics,
-            SnapshotHelpers.LoadStateFromSnapshot(driver.State.ToSnapshotBytes()).ClusterFeatureLevel.Current
+            Mismatch(nextOffset: 2),
+            _topicDriver.GetResultExpectingNoChange(publish with { ExpectedOffset = 1 })
+        );
+        Assert.Equal((2, 2), AssertOkAndGetOffsetRange(_topicDriver.Apply(publish)));
+
+        static CommandResult Mismatch(long nextOffset) =>
+            CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(nextOffset));
+    }
+
+    [Theory]
+    [InlineData(1L)]
+    [InlineData(9L)]
+    [InlineData(null)]
+    public void Retry_with_the_same_key_returns_the_stored_result_whatever_offset_it_expects(long? expectedOffset)
+    {
+        var publish = new PublishCommand("t", [new MessageContent(default)], IdempotencyKey: "k", ExpectedOffset: 1);
+        var first = _topicDriver.Apply(publish);
+        Assert.Equal(
+            first with
+            {
+                Replay = ReplaySource.IdempotencyKey,
+            },
+            _topicDriver.Apply(publish with { ExpectedOffset = expectedOffset })
         );
     }
 
     [Fact]
-    public void Publish_rejected_for_level_or_quota_can_be_retried_with_the_same_number()
+    public void Publish_rejected_for_quota_can_be_retried_with_the_same_number()
     {
         var driver = new StateMachineDriver();
         driver.SetTopicQuota(0);
         var request = new SessionRequestId(driver.OpenSession(), 1, 1);
         var publish = new PublishCommand("t", [new MessageContent(default)]);
-        Assert.Equal(CommandStatus.FeatureLevelTooLow, driver.Apply(publish, request).Status);
-        driver.Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
-        Assert.Equal(CommandStatus.MessageQuotaExceeded, driver.Apply(publish, request).Status);
+        Assert.Equal(QuotaResource.Messages, driver.Apply(publish, request).ExhaustedResource);
         driver.SetTopicQuota(1000);
         Assert.Equal(
             (CommandStatus.Ok, false),
@@ -87,7 +101,7 @@ public sealed class TopicTests
     public void Missing_topic_is_created_only_on_request()
     {
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.TopicNotFound,
             _topicDriver.Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false)).Status
         );
         Assert.Null(_topicDriver.State.Topics.Find("t"));
@@ -96,7 +110,7 @@ public sealed class TopicTests
             2,
             _topicDriver
                 .Apply(new PublishCommand("t", [new MessageContent(default)], CreateIfMissing: false))
-                .FirstIdOrOffset
+                .Offsets.FirstOffset
         );
     }
 
@@ -105,12 +119,12 @@ public sealed class TopicTests
     {
         var first = _topicDriver.PublishTo("t", "k", "a", "b");
         _topicDriver.Publish("c");
-        Assert.Equal(first with { IsReplayedByIdempotencyKey = true }, _topicDriver.PublishTo("t", "k", "a", "b"));
+        Assert.Equal(first with { Replay = ReplaySource.IdempotencyKey }, _topicDriver.PublishTo("t", "k", "a", "b"));
         Assert.Equal("1a 2b 3c", _topicDriver.FormatRetainedMessages());
 
-        _topicDriver.StateMachineDriver.ClusterTimeMs = first.IdempotencyKeyExpiresAtMs - 1;
+        _topicDriver.StateMachineDriver.ClusterTimeMs = first.Offsets.KeyExpiresAtMs - 1;
         Assert.True(_topicDriver.PublishTo("t", "k", "a", "b").IsReplayed);
-        _topicDriver.StateMachineDriver.ClusterTimeMs = first.IdempotencyKeyExpiresAtMs;
+        _topicDriver.StateMachineDriver.ClusterTimeMs = first.Offsets.KeyExpiresAtMs;
         Assert.Equal((4, 5), AssertOkAndGetOffsetRange(_topicDriver.PublishTo("t", "k", "a", "b")));
     }
 
@@ -119,10 +133,10 @@ public sealed class TopicTests
     {
         var first = _topicDriver.PublishTo("t", "k", "a");
         Assert.Equal(
-            (CommandStatus.IdempotencyKeyReused, first.IdempotencyKeyExpiresAtMs),
+            (CommandStatus.IdempotencyKeyReused, first.Offsets.KeyExpiresAtMs),
             (
                 _topicDriver.PublishTo("t", "k", "b").Status,
-                _topicDriver.PublishTo("t", "k", "a", "a").IdempotencyKeyExpiresAtMs
+                _topicDriver.PublishTo("t", "k", "a", "a").GetPayload<ReusedIdempotencyKey>().ExpiresAtMs
             )
         );
         Assert.False(_topicDriver.PublishTo("u", "k", "a").IsReplayed);
@@ -184,8 +198,10 @@ public sealed class TopicTests
         var topics = new TopicDriver(new StateLimits { MaxIdempotencyKeys = 1 });
         topics.PublishTo("t", "k", "a");
         Assert.Equal(
-            CommandStatus.KeyQuotaExceeded,
-            topics.ApplyExpectingNoChange(new PublishCommand("u", [new MessageContent(default)], IdempotencyKey: "l"))
+            QuotaResource.Keys,
+            topics
+                .GetResultExpectingNoChange(new PublishCommand("u", [new MessageContent(default)], IdempotencyKey: "l"))
+                .ExhaustedResource
         );
         Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
     }
@@ -268,8 +284,8 @@ public sealed class TopicTests
         _topicDriver.Publish("a", "b", "c");
         Assert.Equal((CommandStatus.Ok, true), GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", default))));
         Assert.Equal(
-            (CommandStatus.ConfigurationMismatch, true),
-            GetOutcome(_topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2))))
+            CommandStatus.ConfigurationMismatch,
+            _topicDriver.Apply(new SetTopicCommand("t", new TopicRetention(2))).Status
         );
         Assert.Equal("1a 2b 3c", _topicDriver.FormatRetainedMessages());
         Assert.Equal(
@@ -278,11 +294,12 @@ public sealed class TopicTests
         );
         Assert.Equal("2b 3c", _topicDriver.FormatRetainedMessages());
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.TopicNotFound,
             _topicDriver.ApplyExpectingNoChange(new SetTopicCommand("u", default, IsUpdate: true))
         );
 
-        static (CommandStatus, bool) GetOutcome(CommandResult result) => (result.Status, result.AlreadyExisted);
+        static (CommandStatus, bool) GetOutcome(CommandResult result) =>
+            (result.Status, result.GetPayload<ConfiguredTopic>().AlreadyExisted);
     }
 
     [Fact]
@@ -292,19 +309,19 @@ public sealed class TopicTests
         topics.Publish("a");
         topics.Apply(new SetConsumerOffsetCommand("t", "r", 1));
         Assert.Equal(
-            CommandStatus.TopicQuotaExceeded,
-            topics.ApplyExpectingNoChange(new PublishCommand("u", [new MessageContent(default)]))
+            QuotaResource.Topics,
+            topics.GetResultExpectingNoChange(new PublishCommand("u", [new MessageContent(default)])).ExhaustedResource
         );
         Assert.Equal(
-            CommandStatus.TopicQuotaExceeded,
-            topics.ApplyExpectingNoChange(new SetTopicCommand("u", default))
+            QuotaResource.Topics,
+            topics.GetResultExpectingNoChange(new SetTopicCommand("u", default)).ExhaustedResource
         );
         Assert.Equal(
-            CommandStatus.ConsumerQuotaExceeded,
-            topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "s", 1))
+            QuotaResource.Consumers,
+            topics.GetResultExpectingNoChange(new SetConsumerOffsetCommand("t", "s", 1)).ExhaustedResource
         );
         Assert.Equal(
-            CommandStatus.MessageNotFound,
+            CommandStatus.ConsumerNotFound,
             topics.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "s", 0))
         );
         Assert.Equal(CommandStatus.Ok, topics.Publish("b").Status);
@@ -321,11 +338,11 @@ public sealed class TopicTests
         Assert.Equal(4, SetOffset(4, allowRewind: true));
         Assert.Equal(0, SetOffset(0));
         Assert.Equal(
-            CommandStatus.MessageNotFound,
+            CommandStatus.ConsumerNotFound,
             _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 0))
         );
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.TopicNotFound,
             _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("u", "r", 1))
         );
 
@@ -385,11 +402,11 @@ public sealed class TopicTests
             (page.Kind, page.CursorError, page.NextCursor.NextOffset)
         );
         Assert.Equal(
-            CommandStatus.MessageNotFound,
+            CommandStatus.OffsetBeyondEnd,
             _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4))
         );
         Assert.Equal(
-            CommandStatus.MessageNotFound,
+            CommandStatus.OffsetBeyondEnd,
             _topicDriver.ApplyExpectingNoChange(new SetConsumerOffsetCommand("t", "r", 4, AllowRewind: true))
         );
         Assert.Equal(CommandStatus.Ok, _topicDriver.Apply(new SetConsumerOffsetCommand("t", "r", 3)).Status);
@@ -415,12 +432,12 @@ public sealed class TopicTests
         driver.Apply(new PublishCommand("t", [new(new byte[1]), new(new byte[1]), new(new byte[1])]));
         Assert.Equal(CursorError.TopicIdMismatch, driver.State.Topics.ReadPage("t", cursor)!.CursorError);
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.TopicReplaced,
             driver.Apply(new SetConsumerOffsetCommand("t", "r", 3, TopicId: cursor.TopicId)).Status
         );
         driver.Apply(new CheckpointPartCommand("t", 9, 0, new byte[5]));
         Assert.Equal(
-            CommandStatus.NotFound,
+            CommandStatus.TopicReplaced,
             driver.Apply(new SealCheckpointCommand("t", 9, 1, 2, cursor.TopicId)).Status
         );
     }
@@ -466,10 +483,10 @@ public sealed class TopicTests
             Bootstrap(wallClockMs: 1_800_000_000_001).ReadPage("t", cursor)!.Kind
         );
 
-        TopicTable Bootstrap(long wallClockMs)
+        ITopicsView Bootstrap(long wallClockMs)
         {
             var driver = new StateMachineDriver { WallClockMs = wallClockMs };
-            driver.Apply(new RaiseFeatureLevelCommand(2));
+
             if (isDeclared)
             {
                 driver.Apply(new SetTopicCommand("t", default));
@@ -498,7 +515,7 @@ public sealed class TopicTests
                 _topicDriver.State.IdempotencyKeyCount
             )
         );
-        Assert.Equal(CommandStatus.NotFound, _topicDriver.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
+        Assert.Equal(CommandStatus.TopicNotFound, _topicDriver.ApplyExpectingNoChange(new RemoveTopicCommand("t")));
 
         Assert.Equal((1, 3), AssertOkAndGetOffsetRange(_topicDriver.PublishTo("t", "k", "x", "y", "z")));
         var page = _topicDriver.State.Topics.ReadPage("t", cursor)!;
@@ -545,7 +562,7 @@ public sealed class TopicTests
                 workload.ObserveResult(command, result);
                 var isRejected = result.Status is not (CommandStatus.Ok or CommandStatus.CheckpointOutdated);
                 var hasTrimmed =
-                    result.Status == CommandStatus.MessageQuotaExceeded
+                    result.Payload is ExceededQuota { Resource: QuotaResource.Messages }
                     && topics.State.Topics.TotalSizeBytes < bytes
                     && topics.State.Topics.List("", 100).Any(description => description.CheckpointOffset > 0);
                 Assert.True(
@@ -559,7 +576,7 @@ public sealed class TopicTests
     private static (long, long) AssertOkAndGetOffsetRange(CommandResult result)
     {
         Assert.Equal((CommandStatus.Ok, false), (result.Status, result.IsReplayed));
-        return (result.FirstIdOrOffset, result.LastIdOrOffset);
+        return (result.Offsets.FirstOffset, result.Offsets.LastOffset);
     }
 }
 
@@ -571,7 +588,6 @@ internal sealed class TopicDriver
     public TopicDriver(StateLimits? limits = null)
     {
         StateMachineDriver = new StateMachineDriver(limits ?? StateLimits.Default);
-        Apply(new RaiseFeatureLevelCommand(FeatureLevel.Topics));
     }
 
     public StateMachineDriver StateMachineDriver { get; }
@@ -588,12 +604,14 @@ internal sealed class TopicDriver
     public CommandResult Apply(Command command) => StateMachineDriver.Apply(command);
 
     /// <summary>Applies what must change nothing, and gives its status.</summary>
-    public CommandStatus ApplyExpectingNoChange(Command command)
+    public CommandStatus ApplyExpectingNoChange(Command command) => GetResultExpectingNoChange(command).Status;
+
+    public CommandResult GetResultExpectingNoChange(Command command)
     {
         var hashBefore = State.ComputeHashExcludingApplyProgress();
-        var status = Apply(command).Status;
+        var result = Apply(command);
         Assert.Equal(hashBefore, State.ComputeHashExcludingApplyProgress());
-        return status;
+        return result;
     }
 
     public CommandResult Publish(params string[] messages) => PublishTo("t", key: null, messages);

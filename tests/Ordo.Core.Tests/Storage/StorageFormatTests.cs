@@ -19,7 +19,7 @@ public sealed class StorageFormatTests
         }
 
         var file = disk.ReadAllBytes("wal-0000000000000001.log");
-        Assert.Equal("4F52444F2D57414C" + "02000000", ToHex(file, 0, 12));
+        Assert.Equal("4F52444F2D57414C" + "03000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
         Assert.Equal(ClusterIdHex + "02000000", ToHex(file, 16, 20));
         Assert.Equal(Crc32C.Compute(file.AsSpan(40, 24), Crc32C.Compute(file.AsSpan(0, 36))), ReadUInt32(file, 36));
@@ -38,7 +38,7 @@ public sealed class StorageFormatTests
         var state = WalTestHelpers.CreatePayload(1, (256 * 1024) + 3);
         SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity).Save(0x1234, 5, writer => writer.Write(state));
         var file = disk.ReadAllBytes("snapshot-0000000000001234-0000000000000005.snap");
-        Assert.Equal("4F52444F534E4150" + "02000000", ToHex(file, 0, 12));
+        Assert.Equal("4F52444F534E4150" + "03000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
         Assert.Equal(ClusterIdHex + "02000000", ToHex(file, 16, 20));
         Assert.Equal(Crc32C.Compute(file.AsSpan(40, 24), Crc32C.Compute(file.AsSpan(0, 36))), ReadUInt32(file, 36));
@@ -64,7 +64,7 @@ public sealed class StorageFormatTests
         var disk = new MemoryDisk();
         AtomicFile.Save(disk, "boot", [1, 2, 3]);
         var file = disk.ReadAllBytes("boot");
-        Assert.Equal("4F52444F46494C45" + "02000000", ToHex(file, 0, 12));
+        Assert.Equal("4F52444F46494C45" + "03000000", ToHex(file, 0, 12));
         Assert.Equal(Crc32C.Compute(file.AsSpan(0, 12)), ReadUInt32(file, 12));
         Assert.Equal("03000000", ToHex(file, 16, 4));
         Assert.Equal(Crc32C.Compute(file.AsSpan(24), Crc32C.Compute(file.AsSpan(16, 4))), ReadUInt32(file, 20));

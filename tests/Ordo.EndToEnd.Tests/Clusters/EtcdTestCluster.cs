@@ -13,11 +13,13 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     private readonly TestChildProcess?[] _serverProcesses;
     private readonly int _basePort;
     private readonly bool _usesTls;
+    private readonly long _quotaBytes;
     private string _dataDirectoryPrefix = "data";
     private string _etcdctlUserAndPassword = "";
 
-    private EtcdTestCluster(int serverCount, bool isSecure)
+    private EtcdTestCluster(int serverCount, bool isSecure, long quotaBytes)
     {
+        _quotaBytes = quotaBytes;
         _usesTls = isSecure;
         if (isSecure)
         {
@@ -44,10 +46,15 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
 
     /// <summary>Starts so many servers; skips the test where there is no etcd.</summary>
     /// <param name="isSecure">Whether they speak TLS, and only to who shows their own certificate.</param>
-    public static async Task<EtcdTestCluster> StartAsync(int serverCount = 1, bool isSecure = false)
+    /// <param name="quotaBytes">The storage quota of each server, or 0 for the default of etcd.</param>
+    public static async Task<EtcdTestCluster> StartAsync(
+        int serverCount = 1,
+        bool isSecure = false,
+        long quotaBytes = 0
+    )
     {
         Prerequisite.RequirePrograms("etcd", "etcdctl");
-        var etcd = new EtcdTestCluster(serverCount, isSecure);
+        var etcd = new EtcdTestCluster(serverCount, isSecure, quotaBytes);
         for (var server = 0; server < serverCount; server++)
         {
             etcd.StartServer(server);
@@ -103,6 +110,13 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         await RunEtcdctlWithRetryAsync("auth", "enable");
         _etcdctlUserAndPassword = rootUser;
     }
+
+    /// <summary>Overwrites a key until the history exceeds the storage quota.</summary>
+    public Task FillUntilNoSpaceAlarmAsync(string key) => Eventually.TrueAsync("etcd has no space", async () =>
+        {
+            var result = await RunEtcdctlOnceAsync("put", key, new string('x', 100_000));
+            return result.ErrorLines.Any(line => line.Contains("space exceeded", StringComparison.Ordinal));
+        });
 
     public Task WaitUntilReadyAsync() => RunEtcdctlWithRetryAsync("get", "x");
 
@@ -175,6 +189,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
                 $"s{server}",
                 "--data-dir",
                 $"{_dataDirectoryPrefix}-{server}",
+                $"--quota-backend-bytes={_quotaBytes}",
                 "--log-level",
                 "error",
                 "--listen-client-urls",

@@ -6,15 +6,13 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 /// </summary>
 internal static class OlderVersionBuild
 {
-    /// <summary>
-    /// The last commit whose members know no topics: the first feature level, and version 3 of the peer protocol.
-    /// </summary>
-    private const string GitCommitBeforeTopics = "a55413a";
+    /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
+    private const string BaselineCommit = "HEAD";
 
     /// <summary>The program; skips the test where the repository lacks the commit.</summary>
-    public static async Task<string> GetOrBuildPreTopicsExecutableAsync()
+    public static async Task<string> GetOrBuildExecutableAsync()
     {
-        var folder = Path.Combine(Repository.Root, "artifacts", "earlier", GitCommitBeforeTopics);
+        var folder = Path.Combine(Repository.Root, "artifacts", "earlier", BaselineCommit);
         if (!Directory.Exists(folder))
         {
             await BuildOldCommitAsync(folder);
@@ -31,8 +29,8 @@ internal static class OlderVersionBuild
         using var source = new TemporaryFolder();
         var archive = source["source.tar"];
         Prerequisite.Require(
-            await TryRunProgramAsync(Repository.Root, "git", "archive", "--output", archive, GitCommitBeforeTopics),
-            $"a git clone that has the commit {GitCommitBeforeTopics} (git fetch --unshallow)"
+            await TryRunProgramAsync(Repository.Root, "git", "archive", "--output", archive, BaselineCommit),
+            $"a git clone that has the commit {BaselineCommit} (git fetch --unshallow)"
         );
         var stagingFolder = $"{folder}.{Environment.ProcessId}";
         Assert.True(
@@ -46,7 +44,7 @@ internal static class OlderVersionBuild
                 "dotnet",
                 [
                     "build",
-                    "src/Ordo", // The path of the CLI project in the baseline commit.
+                    "src/Ordo.Cli",
                     "-c",
                     "Release",
                     "-o",
@@ -57,7 +55,7 @@ internal static class OlderVersionBuild
                     .. fastBuildOptions,
                 ]
             ),
-            $"The commit {GitCommitBeforeTopics} does not build."
+            $"The commit {BaselineCommit} does not build."
         );
         Directory.Move(stagingFolder, folder);
     }

@@ -69,7 +69,7 @@ public sealed class WorkerSampleTests : IDisposable
         );
         Assert.Equal(long.MaxValue, await worker.WaitForPrintedNumberAsync("ticket"));
         Assert.Equal(1, await worker.WaitForExitAsync());
-        await worker.WaitForOutputLineAsync("cannot give");
+        await worker.WaitForOutputLineAsync("cannot issue");
     }
 
     [Fact]

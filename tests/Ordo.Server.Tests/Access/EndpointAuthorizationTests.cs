@@ -3,10 +3,15 @@ using System.Net.Http.Headers;
 using System.Text;
 using Grpc.Core;
 using Grpc.Net.Client;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
 using Ordo.Protocol.V1;
 using Ordo.Server.Access;
+using Ordo.Server.Http;
+using Ordo.Server.Operations;
+using Ordo.Server.Tests.Operations;
 
 namespace Ordo.Server.Tests.Access;
 
@@ -55,7 +60,10 @@ public sealed class EndpointAuthorizationTests
                 }
 
                 Assert.Equal(HttpStatusCode.Unauthorized, await SendHttpAndGetStatusAsync(http, method, path, "wrong"));
-                var requiredPermission = endpoint.Metadata.GetMetadata<PermissionRequirement>()?.Permission;
+                var requiredPermission = endpoint
+                    .Metadata.GetMetadata<RestRoute>()
+                    ?.Operations.Min(operation => operation.Permission)
+                    ?? StateMachine.Permission.None;
                 Assert.True(
                     (await SendHttpAndGetStatusAsync(http, method, path, LimitedUserToken) == HttpStatusCode.Forbidden)
                         == (requiredPermission != StateMachine.Permission.None),
@@ -83,6 +91,25 @@ public sealed class EndpointAuthorizationTests
     }
 
     [Fact]
+    public async Task An_endpoint_that_declares_no_permission_is_denied()
+    {
+        await using var cluster = new Hosting.TestCluster(1);
+        var member = await cluster.StartMemberAsync(1);
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.WebHost.UseTestServer();
+        builder.Services.AddRoutingCore().AddSingleton(member.Services.GetRequiredService<Authenticator>());
+        EndpointAuthorization.AddServices(builder.Services);
+        await using var app = builder.Build();
+        app.MapGet("/declared", _ => Task.CompletedTask).RequireAnyUser();
+        app.MapGet("/forgotten", _ => Task.CompletedTask);
+        await app.StartAsync(TestCancellationToken);
+
+        using var http = app.GetTestClient();
+        Assert.Equal(HttpStatusCode.OK, await SendHttpAndGetStatusAsync(http, "GET", "/declared", token: null));
+        Assert.Equal(HttpStatusCode.Forbidden, await SendHttpAndGetStatusAsync(http, "GET", "/forgotten", token: null));
+    }
+
+    [Fact]
     public async Task Every_gRPC_method_requires_authentication_and_checks_permissions()
     {
         await using var cluster = new Hosting.TestCluster(1)
@@ -95,14 +122,7 @@ public sealed class EndpointAuthorizationTests
 
         using var channel = GrpcChannel.ForAddress(http.BaseAddress!);
         var permittedMethods = new List<string>();
-        foreach (
-            var method in new[]
-            {
-                Sequences.Descriptor,
-                Protocol.V1.Topics.Descriptor,
-                Protocol.V1.Cluster.Descriptor,
-            }.SelectMany(service => service.Methods)
-        )
+        foreach (var method in OperationCatalogTests.AllRpcs)
         {
             Assert.Equal(StatusCode.Unauthenticated, await CallGrpcAndGetStatusAsync(channel, method, token: null));
             Assert.Equal(StatusCode.Unauthenticated, await CallGrpcAndGetStatusAsync(channel, method, "wrong"));
@@ -115,6 +135,14 @@ public sealed class EndpointAuthorizationTests
         Assert.Equal(
             ["CloseSession", "Describe", "NextStream", "OpenSession", "PublishStream"],
             permittedMethods.Order(StringComparer.Ordinal)
+        );
+
+        Assert.Equal(
+            permittedMethods.Order(),
+            OperationCatalog
+                .All.Where(operation => operation.Permission == StateMachine.Permission.None)
+                .Select(operation => operation.Rpc.Name)
+                .Order()
         );
 
         // Of a stream each item is judged by itself, and a right that comes or goes counts at once.
@@ -144,7 +172,7 @@ public sealed class EndpointAuthorizationTests
 
     private static async Task SetLimitedUserPermissionAsync(HttpClient http, string permission = "read")
     {
-        var digest = Convert.ToHexStringLower(AuthenticationMiddleware.HashToken(LimitedUserToken));
+        var digest = Convert.ToHexStringLower(Authenticator.HashToken(LimitedUserToken));
         await Eventually.TrueAsync("the user is known", async () =>
             await SendHttpAndGetStatusAsync(
                 http,

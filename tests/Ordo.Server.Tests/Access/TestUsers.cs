@@ -17,7 +17,7 @@ internal static class TestUsers
     {
         var token = $"token-of-{user}";
         var header = ("Authorization", $"Bearer {token}");
-        var hash = Convert.ToHexString(AuthenticationMiddleware.HashToken(token));
+        var hash = Convert.ToHexString(Authenticator.HashToken(token));
         var body = $$"""{"tokenSha256":"{{hash}}","{{permission}}":[""]}""";
         await Eventually.TrueAsync($"the user {user} is created", async () =>
             (await api.PutAsync($"/v1/access/{user}", body, headers.Length > 0 ? headers : [header])).Status

@@ -37,7 +37,7 @@ public sealed class RegistersPageTests(ListeningMemberFixture member) : IClassFi
             await RenderAndAssertContainsAsync("/registers?name=invoices&number=INV-2026-007", "<td>INV-2026-007</td>"),
             StringComparison.Ordinal
         );
-        await RenderAndAssertContainsAsync("/registers?name=invoices&number=9999", "has given no number '9999'");
+        await RenderAndAssertContainsAsync("/registers?name=invoices&number=9999", "has issued no number '9999'");
     }
 
     /// <summary>The page once this is on it.</summary>

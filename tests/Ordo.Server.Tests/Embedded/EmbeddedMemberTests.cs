@@ -42,9 +42,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         );
         host.Dispose();
 
-        var restartedOrders = EmbeddedHostHarness
-            .GetOrdoClient(await _embeddedHostHarness.StartHostAsync())
-            .GetSequence("orders");
+        var restartedHost = await _embeddedHostHarness.StartHostAsync();
+        var restartedOrders = EmbeddedHostHarness.GetOrdoClient(restartedHost).GetSequence("orders");
         Assert.Equal(
             keyedIds with
             {
@@ -53,97 +52,9 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             await restartedOrders.NextAsync(2, "order-1", TestCancellationToken)
         );
         Assert.Equal(7, await restartedOrders.NextAsync(TestCancellationToken));
+        var client = EmbeddedHostHarness.GetOrdoClient(restartedHost);
+        Assert.Equal("", Assert.Single((await client.DescribeClusterAsync(TestCancellationToken)).Members).Address);
         Assert.True(Directory.Exists(Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1")));
-    }
-
-    [Fact]
-    public async Task Sequence_and_cluster_operations_work_in_process()
-    {
-        var client = EmbeddedHostHarness.GetOrdoClient(await _embeddedHostHarness.StartHostAsync());
-        var tickets = client.GetSequence("tickets", mustExist: true);
-        Assert.Equal(
-            OrdoErrorCode.SequenceNotFound,
-            (
-                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await tickets.NextAsync(TestCancellationToken)
-                )
-            ).ErrorCode
-        );
-        Assert.Null(await tickets.GetAsync(cancellationToken: TestCancellationToken));
-        var created = await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken);
-        Assert.Equal(new SequenceInfo("tickets", 100, 10, 90, TimeSpan.FromHours(1)), created);
-        Assert.Equal(created, await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken));
-        Assert.Equal(
-            OrdoErrorCode.ConfigurationMismatch,
-            (
-                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    tickets.CreateAsync(cancellationToken: TestCancellationToken)
-                )
-            ).ErrorCode
-        );
-
-        var ids = await tickets.NextAsync(3, "k", TestCancellationToken);
-        Assert.Equal([100L, 110, 120], ids);
-        Assert.Equal(
-            OrdoErrorCode.IdempotencyKeyReused,
-            (
-                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await tickets.NextAsync(2, "k", TestCancellationToken)
-                )
-            ).ErrorCode
-        );
-        Assert.Equal(
-            ids with
-            {
-                IsReplayed = true,
-            },
-            await tickets.GetByIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken)
-        );
-        Assert.Null(await tickets.GetByIdempotencyKeyAsync("other", cancellationToken: TestCancellationToken));
-        Assert.Equal(created with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, TestCancellationToken));
-
-        var changed = created with { LastId = 120, KeyRetention = TimeSpan.FromDays(30) };
-        Assert.Equal(changed, await tickets.SetKeyRetentionAsync(TimeSpan.FromDays(30), TestCancellationToken));
-        Assert.Equal(
-            OrdoErrorCode.SequenceNotFound,
-            (
-                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
-                    client.GetSequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), TestCancellationToken)
-                )
-            ).ErrorCode
-        );
-
-        await client.GetSequence("a").NextAsync(TestCancellationToken);
-        Assert.Equal(["a", "tickets"], await ListSequenceNamesAsync(client));
-        Assert.True(await tickets.RemoveAsync(TestCancellationToken));
-        Assert.False(await tickets.RemoveAsync(TestCancellationToken));
-        Assert.Equal(
-            OrdoErrorCode.SequenceRemoved,
-            (
-                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
-                    await client.GetSequence("tickets").NextAsync(TestCancellationToken)
-                )
-            ).ErrorCode
-        );
-        Assert.Equal(["a"], await ListSequenceNamesAsync(client));
-
-        var cluster = await client.DescribeClusterAsync(TestCancellationToken);
-        Assert.Equal((1, 1), (cluster.LeaderId, cluster.RespondingMemberId));
-        Assert.NotNull(cluster.Id);
-        Assert.Equal("", Assert.Single(cluster.Members).Address);
-    }
-
-    [Fact]
-    public async Task Listing_sequences_returns_all_pages()
-    {
-        var client = EmbeddedHostHarness.GetOrdoClient(await _embeddedHostHarness.StartHostAsync());
-        await Task.WhenAll(
-            Enumerable
-                .Range(0, 2001)
-                .Select(i => client.GetSequence($"s{i:d4}").CreateAsync(cancellationToken: TestCancellationToken))
-        );
-        var names = await ListSequenceNamesAsync(client);
-        Assert.Equal(Enumerable.Range(0, 2001).Select(i => $"s{i:d4}"), names);
     }
 
     [Fact]
@@ -213,6 +124,24 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             5,
             await EmbeddedHostHarness.GetOrdoClient(survivors[1]).GetSequence("orders").NextAsync(TestCancellationToken)
         );
+    }
+
+    [Fact]
+    public async Task Calls_without_a_quorum_are_unavailable_and_report_the_reason_of_the_member()
+    {
+        var host = await _embeddedHostHarness.StartHostAsync(
+            new(CreateClusterSettings(3)) { ["Ordo:member"] = "1", ["Ordo:timeout"] = "00:00:03" }
+        );
+        var client = EmbeddedHostHarness.GetOrdoClient(host);
+        var orders = client.GetSequence("orders");
+        Task[] calls = [orders.NextAsync(TestCancellationToken).AsTask(), orders.RemoveAsync(TestCancellationToken)];
+        foreach (var call in calls)
+        {
+            var failure = await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
+            Assert.Contains("cluster", failure.Message, StringComparison.Ordinal);
+        }
+
+        Assert.Null((await client.DescribeClusterAsync(TestCancellationToken)).LeaderId);
     }
 
     [Fact]
@@ -327,7 +256,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var directory = Path.Combine(_embeddedHostHarness.GetContentRoot(), "ordo-data", "member-1");
         Assert.Equal(
             [
-                $"{directory} was empty: counting begins anew there, each sequence at its start. If that is not meant, stop, and give Ordo:data the directory that was used before.",
+                $"{directory} was empty, so a new cluster begins and every sequence counts from its start. If that is not intended, stop the member and set Ordo:data to the previous directory.",
             ],
             await RunHostAndGetWarningsAsync()
         );
@@ -338,7 +267,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     public async Task Warnings_and_errors_use_the_embedded_setting_names()
     {
         Assert.EndsWith(
-            "To form a new cluster instead, start every member once with Ordo:bootstrap. If it had a directory, give it that one.",
+            "To create a new cluster instead, start every member once with Ordo:bootstrap. If this member had a data directory before, use that one.",
             Assert.Single(await RunHostAndGetWarningsAsync(options => options.Bootstrap = false)),
             StringComparison.Ordinal
         );
@@ -383,7 +312,10 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Before_startup_id_requests_wait_and_cluster_status_is_unavailable()
     {
-        var unstartedHost = _embeddedHostHarness.BuildHost(hostNumber: 2);
+        var unstartedHost = _embeddedHostHarness.BuildHost(
+            configure: options => options.Timeout = TimeSpan.FromMilliseconds(50),
+            hostNumber: 2
+        );
         await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
             EmbeddedHostHarness.GetOrdoClient(unstartedHost).DescribeClusterAsync(TestCancellationToken)
         );
@@ -405,17 +337,6 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         );
         await host.StopAsync(TestCancellationToken);
         return [.. log.GetEntries().Where(line => line.Level >= LogLevel.Warning).Select(line => line.Text)];
-    }
-
-    private static async Task<List<string>> ListSequenceNamesAsync(IOrdoClient client)
-    {
-        var names = new List<string>();
-        await foreach (var sequence in client.ListSequencesAsync(cancellationToken: TestCancellationToken))
-        {
-            names.Add(sequence.Name);
-        }
-
-        return names;
     }
 
     private static Dictionary<string, string?> CreateClusterSettings(int memberCount)

@@ -15,6 +15,7 @@ public sealed class GrpcHealthAndReflectionTests
     [Theory]
     [InlineData("")]
     [InlineData("ordo.v1.Sequences")]
+    [InlineData("ordo.v1.Registers")]
     [InlineData("ordo.v1.Cluster")]
     public async Task Health_watch_reports_serving_only_while_there_is_a_quorum(string service)
     {

@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using Ordo.Protocol.V1;
-using Ordo.Server.Grpc;
+using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
@@ -125,7 +125,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
     [MemberData(nameof(ClientLanguages))]
     public async Task Message_size_limit_applies_after_decompression(string language)
     {
-        var tooLong = new { name = new string('n', NextAndPublishStreamHandler.MaxRequestFrameBytes) };
+        var tooLong = new { name = new string('n', RequestStream.MaxRequestFrameBytes) };
         Assert.Equal((StatusCode.ResourceExhausted, ""), GetStatusAndReason(await CallNextRpcAsync(language, tooLong)));
         Assert.Equal(
             (StatusCode.ResourceExhausted, ""),

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
 using Ordo.Protocol.V1;
-using Ordo.Server.Grpc;
+using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
@@ -26,7 +26,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
             (
                 await _rawGrpcClient.CallAsync(
                     $"/{method}",
-                    CreatePaddedRequest(NextAndPublishStreamHandler.MaxRequestFrameBytes + 1)
+                    CreatePaddedRequest(RequestStream.MaxRequestFrameBytes + 1)
                 )
             ).StatusCode
         );
@@ -51,7 +51,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     [Fact]
     public async Task Accepts_the_largest_frame_that_clients_send()
     {
-        var frame = CreateNextRequestFrame(NextAndPublishStreamHandler.MaxItemsPerRequestFrame, index => new NextItem
+        var frame = CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame, index => new NextItem
         {
             Number = ulong.MaxValue - (ulong)index,
             Name = new string('n', 200),
@@ -59,10 +59,10 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
             MustExist = true,
             Key = new string('k', 200),
         });
-        Assert.InRange(frame.CalculateSize(), 400 * 1024, NextAndPublishStreamHandler.MaxRequestFrameBytes);
+        Assert.InRange(frame.CalculateSize(), 400 * 1024, RequestStream.MaxRequestFrameBytes);
         var result = await _rawGrpcClient.CallAsync(SequencesServicePath + "NextStream", frame);
         Assert.Equal(
-            (0, NextAndPublishStreamHandler.MaxItemsPerRequestFrame),
+            (0, RequestStream.MaxItemsPerRequestFrame),
             (
                 result.StatusCode,
                 result.ResponseMessages.Sum(message => NextReplyFrame.Parser.ParseFrom(message).Items.Count)
@@ -75,7 +75,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     {
         var result = await _rawGrpcClient.CallAsync(
             SequencesServicePath + "NextStream",
-            CreateNextRequestFrame(NextAndPublishStreamHandler.MaxItemsPerRequestFrame + 1, index => new NextItem
+            CreateNextRequestFrame(RequestStream.MaxItemsPerRequestFrame + 1, index => new NextItem
             {
                 Number = (ulong)index + 1,
                 Name = "limit:items",

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Grpc.Core;
 using Ordo.Protocol.V1;
 using Ordo.Server.Grpc;
+using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
 using Ordo.StateMachine;
 using SessionRequest = Ordo.Protocol.V1.SessionRequest;
@@ -401,9 +402,31 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
     {
         foreach (var status in Enum.GetValues<CommandStatus>().Except([CommandStatus.None, CommandStatus.Ok]))
         {
-            var error = GrpcError.From(CommandResult.FromStatus(status), new NextIdsCommand("g:x"));
+            ResultPayload? payload = status switch
+            {
+                CommandStatus.QuotaExceeded => new ExceededQuota(QuotaResource.Keys, QuotaScope.Cluster),
+                CommandStatus.ConfigurationMismatch => new SequenceSettings(1, 1, 0, 1000, AlreadyExisted: true),
+                CommandStatus.SequenceRemoved => new RemovedSequence(NextId: 1),
+                CommandStatus.FencedAfterRestore => new FencedSequence(BackupTimeMs: 0, NextId: 1),
+                CommandStatus.PeriodClosed => new ClosedPeriod(ClosedAtMs: 0),
+                CommandStatus.NumberVoided => new IssuedIds(1, 1),
+                CommandStatus.NumberAlreadyVoided => new VoidedNumber(1, 0, new NumberTemplate(default, "", 1, "")),
+                CommandStatus.OffsetMismatch => new NextTopicOffset(1),
+                _ => null,
+            };
+            Command command = status switch
+            {
+                CommandStatus.UserNotFound => new SetAccessCommand("user", default, []),
+                CommandStatus.ConsumerNotFound or CommandStatus.OffsetBeyondEnd => new SetConsumerOffsetCommand(
+                    "g:x",
+                    "consumer",
+                    1
+                ),
+                _ => new NextIdsCommand("g:x"),
+            };
+            var error = CommandErrors.FromResult(CommandResult.FromStatus(status, payload), command).ToRpcException();
             Assert.True(
-                error is { Status: { StatusCode: > StatusCode.Unknown, Detail.Length: > 0 }, ReasonCode.Length: > 0 },
+                error is { Status: { StatusCode: > StatusCode.Unknown, Detail.Length: > 0 }, Trailers.Count: > 0 },
                 $"{status}: {error}"
             );
             Assert.DoesNotContain("/v1/", error.Status.Detail, StringComparison.Ordinal);

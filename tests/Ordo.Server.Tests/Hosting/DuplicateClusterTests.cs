@@ -140,8 +140,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
             Enumerable
                 .Range(1, 2)
                 .All(id =>
-                    ((IPeerHost)GetMemberHost(3))
-                        .CreateOutgoingHandshake(new MemberId(id))
+                    GetMemberHost(3)
+                        .Peers.CreateOutgoingHandshake(new MemberId(id))
                         .LastSeenReceiverIncarnation?.Incarnation > 0
                 )
         );
@@ -255,7 +255,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
                 .SubmitAsync(Principal.System, command, session: null, TimeSpan.FromSeconds(5));
             return outcome.Failure is null;
         });
-        return outcome.Result.FirstIdOrOffset;
+        return outcome.Result.GetPayload<IssuedIds>().FirstId;
     }
 
     private async Task AssertRejectsWritesAndReadsAsync(int id)

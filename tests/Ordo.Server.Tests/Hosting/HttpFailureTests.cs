@@ -27,7 +27,7 @@ public sealed class HttpFailureTests
         var readiness = await api.GetAsync("/health/ready");
         Assert.Equal((HttpStatusCode.ServiceUnavailable, "not-ready"), (readiness.Status, readiness.ErrorCode));
         Assert.Equal(
-            "No majority of the members answered this one within 1500 ms, so it cannot serve. /v1/cluster shows which members it hears of.",
+            "No quorum answered this member within 1500 ms, so it cannot serve requests. /v1/cluster shows which members it can reach.",
             (string?)readiness.BodyJson["detail"]
         );
         Assert.Equal(HttpStatusCode.OK, (await api.GetAsync("/health/live")).Status);

@@ -134,7 +134,7 @@ public sealed class RawHttpTests
     [Theory]
     [InlineData(
         "CONNECT localhost:80 HTTP/1.1\r\nHost: localhost:80\r\nConnection: close\r\n\r\n",
-        "CONNECT is not served without a path. /openapi/v1.json says what there is."
+        "CONNECT is not served without a path. See /openapi/v1.json for the available requests."
     )]
     public async Task Request_without_a_path_gets_a_descriptive_error(string request, string detail)
     {

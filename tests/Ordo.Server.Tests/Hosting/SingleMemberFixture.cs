@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.TestHost;
 using Microsoft.Extensions.DependencyInjection;
@@ -48,11 +49,18 @@ public sealed class SingleMemberFixture : IAsyncLifetime
                 HeartbeatInterval = TimeSpan.FromMilliseconds(10),
             },
             LoggerFactory,
-            web => web.UseTestServer()
+            web =>
+                web.UseTestServer()
+                    .ConfigureServices(services =>
+                        services.AddSingleton<IStartupFilter, DocumentedErrorHandler.ServerSide>()
+                    )
         );
         await _server.StartAsync();
         await _server.MemberStartedTask;
-        Api = new TestApiClient(((TestServer)_server.Services.GetRequiredService<IServer>()).CreateClient());
+        var server = (TestServer)_server.Services.GetRequiredService<IServer>();
+        Api = new TestApiClient(
+            new HttpClient(new DocumentedErrorHandler(server.CreateHandler())) { BaseAddress = server.BaseAddress }
+        );
         await Eventually.TrueAsync("the member has elected itself and is ready", async () =>
             (await Api.GetAsync("/health/ready")).Status == HttpStatusCode.OK
         );

@@ -14,9 +14,7 @@ internal sealed class TestCluster : IAsyncDisposable
     public TestCluster(int memberCount)
     {
         MemberConfigEntries = CreateMemberConfigEntries(_temporaryDataFolder, memberCount);
-        MemberDirectory.BootstrapClusterDirectories(
-            MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data)
-        );
+        DataDirectories.BootstrapCluster(MemberConfigEntries.ToDictionary(member => member.Id, member => member.Data));
     }
 
     public IReadOnlyList<ClusterFileMember> MemberConfigEntries { get; }

@@ -69,7 +69,7 @@ public sealed class GeneralEndpointTests(SingleMemberFixture member) : IClassFix
             string.Join(", ", response.RawResponse.Content.Headers.Allow.Order(StringComparer.Ordinal))
         );
         Assert.StartsWith(
-            $"{path} does not take {method}, but ",
+            $"{path} does not support {method}. Use ",
             (string?)response.BodyJson["detail"],
             StringComparison.Ordinal
         );

@@ -39,15 +39,10 @@ public sealed class HttpFuzzTests
         for (var i = 0; i < BodyIterations; i++)
         {
             var body = MutateRandomBytes(random, ValidBodies[random.Next(ValidBodies.Length)]);
-            var isParsed = SequenceBodyParser.TryReadCreateBody(
-                "name",
-                new ReadOnlySequence<byte>(body),
-                out var command,
-                out var problem
-            );
+            var failure = Record.Exception(() => JsonBody<CreateSequenceBody>.Parse(new ReadOnlySequence<byte>(body)));
             Assert.True(
-                isParsed ? command.Validate() is null : problem.StatusCode == 400,
-                $"Seed {seed}: {Encoding.Latin1.GetString(body)}"
+                failure is null or BindingException { Error.Code: Client.OrdoErrorCode.InvalidRequest },
+                $"Seed {seed}: {Encoding.Latin1.GetString(body)}\n{failure}"
             );
         }
     }

@@ -103,8 +103,8 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Theory]
-    [InlineData("create=no", "create is 'no'; allowed: true or false.")]
-    [InlineData("lines=1", "lines is '1'; allowed: true or false.")]
+    [InlineData("create=no", "Invalid create 'no'. Use true or false.")]
+    [InlineData("lines=1", "Invalid lines '1'. Use true or false.")]
     public async Task Publish_rejects_invalid_boolean_parameters(string query, string detail) =>
         Assert.Equal(
             detail,
@@ -233,7 +233,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             )
         );
         Assert.Equal(
-            "The topic 'short' no longer has these messages. Go on from offset 4.",
+            "The topic 'short' no longer has these messages. Continue from offset 4.",
             (string?)response.BodyJson["detail"]
         );
         Assert.Equal(
@@ -266,6 +266,25 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Fact]
+    public async Task Publish_at_an_expected_offset_succeeds_only_at_that_offset()
+    {
+        const string Path = "/v1/topics/expected/messages";
+        var first = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "a", headers: ("Idempotency-Key", "k"));
+        Assert.Equal(1, (int)first.BodyJson["offset"]!);
+
+        var stale = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "b");
+        Assert.Equal((HttpStatusCode.PreconditionFailed, "offset-mismatch"), (stale.Status, stale.ErrorCode));
+
+        // A retry receives the stored result, although its offset is taken by now.
+        var retry = await _api.SendAsync("POST", $"{Path}?expectOffset=1", "a", headers: ("Idempotency-Key", "k"));
+        Assert.Equal(first.BodyText, retry.BodyText);
+
+        await _api.SendAsync("POST", $"{Path}?expectOffset=2&lines=true", "c\nd");
+        Assert.Equal(["a", "c", "d"], GetMessageTexts((await _api.GetAsync(Path)).BodyJson));
+        Assert.Equal("invalid", (await _api.SendAsync("POST", $"{Path}?expectOffset=0", "e")).ErrorCode);
+    }
+
+    [Fact]
     public async Task A_message_can_be_skipped_for_replicas()
     {
         await PublishNumberedMessagesAsync("skipped", 1);
@@ -274,16 +293,13 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Theory]
-    [InlineData(
-        "from=0",
-        "from is '0'; allowed: the 'cursor' of an earlier response, or an offset from 1 to 9223372036854775807."
-    )]
-    [InlineData("limit=0", "limit is '0'; allowed: a whole number from 1 to 9223372036854775807.")]
-    [InlineData("wait=30", "wait is '30'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
-    [InlineData("wait=6m", "wait is '6m'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
-    [InlineData("wait=s", "wait is 's'; allowed: a time such as 500ms, 30s or 2m, up to 5m.")]
+    [InlineData("from=0", "Invalid from '0'. Use the cursor of an earlier response, or an offset of at least 1.")]
+    [InlineData("limit=0", "Invalid limit '0'. Use a whole number from 1 to 9223372036854775807.")]
+    [InlineData("wait=30", "Invalid wait '30'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
+    [InlineData("wait=6m", "Invalid wait '6m'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
+    [InlineData("wait=s", "Invalid wait 's'. Use a time such as 500ms, 30s or 2m, up to 5m.")]
     [InlineData("consumer=a%20b", "A consumer name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -")]
-    [InlineData("from=1", "Last-Event-ID is 'x-1'; allowed: the id of an event of this topic.", "x-1")]
+    [InlineData("from=1", "Invalid Last-Event-ID 'x-1'. Use the cursor of an earlier response.", "x-1")]
     public async Task Rejects_invalid_read_parameters(string query, string detail, string? lastEventId = null)
     {
         var response = await _api.SendAsync(

@@ -1,15 +1,13 @@
 using System.IO.Pipelines;
 using System.Net;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using Microsoft.Extensions.Logging.Abstractions;
+using Ordo.Protocol.V1;
 using Ordo.Server.Http;
-using Ordo.Server.Options;
-using Ordo.Server.Runtime;
+using Ordo.Server.Operations;
 using Ordo.Server.Tests.Hosting;
-using Ordo.StateMachine;
-using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Http;
 
@@ -150,41 +148,16 @@ public sealed class MessageSseStreamerTests
     [Fact]
     public async Task Idle_stream_sends_a_keep_alive_after_15_seconds()
     {
-        var options = new OrdoMemberOptions
-        {
-            MemberId = 1,
-            Members = [new ClusterFileMember(1, "127.0.0.1", 7410, 7412, "member-1")],
-            DataDirectory = "member-1",
-            Bootstrap = true,
-            DiscoveryPeriod = TimeSpan.Zero,
-        };
-        await using var host = MemberHost.Open(
-            MemberHostFactory.ToHostOptions(options),
-            NullLoggerFactory.Instance,
-            new MemoryDisk()
-        );
-        host.Start();
-        await host.StartupFinishedTask;
-        Assert.Null(
-            (
-                await host.SubmitAsync(
-                    Principal.System,
-                    new SetTopicCommand("quiet", default),
-                    session: null,
-                    Eventually.DefaultTimeout
-                )
-            ).Failure
-        );
-
         var (clock, responsePipe) = (new ManualTimeProvider(), new Pipe());
         using var disconnect = new CancellationTokenSource();
         var context = new DefaultHttpContext { RequestAborted = disconnect.Token };
         context.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(responsePipe.Writer.AsStream()));
-        var sendTask = new MessageSseStreamer(
-            new HttpFrontEnd(host, Eventually.DefaultTimeout, maxBodyBytes: 1024),
-            clock,
-            CancellationToken.None
-        ).SendAsync(context, "quiet", default);
+        var sendTask = new MessageEventStream(
+            IdleTopicAsync(CancellationToken.None),
+            start: default,
+            onStarted: _ => { },
+            clock
+        ).ExecuteAsync(context);
         for (var isKeepAliveTimer = false; !isKeepAliveTimer; )
         {
             var timer = await clock.WaitForNextCreatedTimerAsync();
@@ -203,6 +176,14 @@ public sealed class MessageSseStreamerTests
         );
         await disconnect.CancelAsync();
         await sendTask;
+
+        static async IAsyncEnumerable<OperationResult<MessageFrame>> IdleTopicAsync(
+            [EnumeratorCancellation] CancellationToken cancellation
+        )
+        {
+            yield return new MessageFrame();
+            await Task.Delay(Timeout.Infinite, cancellation);
+        }
     }
 
     [Fact]

@@ -7,7 +7,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
 {
     private const string IdempotencyKeyHeaderName = "Idempotency-Key";
     private const string InvalidBodyMessage =
-        "The body must be a JSON object with at most count (a whole number), create (true or false), key and date (text), each once.";
+        "The body is not a valid JSON object. Send an object with the fields count, create, key, date.";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -53,7 +53,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.BadRequest,
             "invalid",
-            $"count is '{count}'; allowed: a whole number from 1 to 100000."
+            $"Invalid count '{count}'. Use a whole number from 1 to 100000."
         );
     }
 
@@ -64,7 +64,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             await _api.PostAsync("/v1/sequences/unsure/next?create=maybe"),
             HttpStatusCode.BadRequest,
             "invalid",
-            "create is 'maybe'; allowed: true or false."
+            "Invalid create 'maybe'. Use true or false."
         );
     }
 
@@ -76,7 +76,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.BadRequest,
             "invalid",
-            $"count is '{new string('1', 60)}…'; allowed: a whole number from 1 to 100000."
+            $"Invalid count '{new string('1', 60)}…'. Use a whole number from 1 to 100000."
         );
     }
 
@@ -144,7 +144,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             await _api.PostAsync("/v1/sequences/last/next?count=3"),
             HttpStatusCode.Conflict,
             "exhausted",
-            "The sequence 'last' cannot give 3 ids up to 9223372036854775807: 2 ids left."
+            "The sequence 'last' cannot issue 3 IDs without exceeding 9223372036854775807. It has 2 IDs left."
         );
         Assert.Equal(
             """{"name":"last","first":9223372036854775806,"last":9223372036854775807}""",
@@ -155,7 +155,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.Conflict,
             "exhausted",
-            "The sequence 'last' cannot give 1 id up to 9223372036854775807: 0 ids left."
+            "The sequence 'last' cannot issue 1 ID without exceeding 9223372036854775807. It has 0 IDs left."
         );
     }
 
@@ -258,7 +258,12 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             (IdempotencyKeyHeaderName, "a"),
             (IdempotencyKeyHeaderName, "b")
         );
-        AssertProblemDetails(response, HttpStatusCode.BadRequest, "invalid", "Idempotency-Key must be given once.");
+        AssertProblemDetails(
+            response,
+            HttpStatusCode.BadRequest,
+            "invalid",
+            "The header 'Idempotency-Key' is repeated. Send it once."
+        );
     }
 
     [Theory]
@@ -284,7 +289,7 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
             response,
             HttpStatusCode.UnsupportedMediaType,
             "unsupported-media-type",
-            "This request takes JSON: give it Content-Type application/json."
+            "This request takes JSON. Send it with Content-Type application/json."
         );
     }
 
@@ -354,25 +359,29 @@ public sealed class NextIdEndpointTests(SingleMemberFixture member) : IClassFixt
     }
 
     [Theory]
-    [InlineData("""{"count":0}""", "count is '0'; allowed: a whole number from 1 to 100000.")]
-    [InlineData("""{"count":1e2}""", "count is '1e2'; allowed: a whole number from 1 to 100000.")]
-    [InlineData("""{"key":""}""", "A key must be 1 to 200 visible ASCII characters (! to ~, no space).")]
-    [InlineData("""{"count":3}""", "count is '3' in the body and '2' in the query. Give it once.", "?count=2")]
+    [InlineData("""{"count":0}""", "Invalid count '0'. Use a whole number from 1 to 100000.")]
+    [InlineData("""{"count":1e2}""", "Invalid count '1e2'. Use a whole number from 1 to 100000.")]
+    [InlineData("""{"key":""}""", "Invalid key '\"\"'. Use a string that is not empty.")]
+    [InlineData(
+        """{"count":3}""",
+        "The body and the parameters have different values for 'count'. Send it once.",
+        "?count=2"
+    )]
     [InlineData(
         """{"create":true}""",
-        "create is 'true' in the body and 'false' in the query. Give it once.",
+        "The body and the parameters have different values for 'create'. Send it once.",
         "?create=false"
     )]
     [InlineData(
         """{"key":"a"}""",
-        "key is 'a' in the body and 'b' in the header Idempotency-Key. Give it once.",
+        "The body and the parameters have different values for 'key'. Send it once.",
         "",
         "b"
     )]
-    [InlineData("""{"count":"3"}""", InvalidBodyMessage)]
-    [InlineData("""{"count":[3]}""", InvalidBodyMessage)]
-    [InlineData("""{"count":3,"count":3}""", InvalidBodyMessage)]
-    [InlineData("""{"number":3}""", InvalidBodyMessage)]
+    [InlineData("""{"count":"3"}""", "Invalid count '\"3\"'. Use a whole number from 1 to 100000.")]
+    [InlineData("""{"count":[3]}""", "Invalid count '[3]'. Use a whole number from 1 to 100000.")]
+    [InlineData("""{"count":3,"count":3}""", "The field 'count' is repeated. Send it once.")]
+    [InlineData("""{"number":3}""", "Unknown field 'number'. Allowed fields: count, create, key, date.")]
     [InlineData("""{"key":"\ud800"}""", InvalidBodyMessage)]
     [InlineData("3", InvalidBodyMessage)]
     [InlineData("{", InvalidBodyMessage)]

@@ -9,8 +9,8 @@ namespace Ordo.Server.Tests.Http;
 public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private const string InvalidBodyMessage =
-        "The body must be a JSON object with at most start, step and keyRetentionMs, each once and a whole number; and for numbers as people print them "
-        + "format, period and yearBegins, texts, chronological, true or false, and starts, an object of whole numbers.";
+        "The body is not a valid JSON object. Send an object with the fields start, step, keyRetentionMs, format, "
+        + "period, yearBegins, chronological, starts.";
 
     private readonly TestApiClient _api = member.Api;
 
@@ -66,38 +66,45 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [InlineData("{")]
     [InlineData("{} x")]
     [InlineData("{}{}")]
-    [InlineData("""{"start":"1"}""")]
-    [InlineData("""{"start":1.5}""")]
-    [InlineData("""{"start":1e3}""")]
-    [InlineData("""{"start":null}""")]
-    [InlineData("""{"start":{"x":1}}""")]
-    [InlineData("""{"begin":1}""")]
-    [InlineData("""{"start":1,"start":1}""")]
+    [InlineData("""{"start":"1"}""", "Invalid start '\"1\"'. Use a whole number from 0 to 9223372036854775807.")]
+    [InlineData("""{"start":1.5}""", "Invalid start '1.5'. Use a whole number from 0 to 9223372036854775807.")]
+    [InlineData("""{"start":1e3}""", "Invalid start '1e3'. Use a whole number from 0 to 9223372036854775807.")]
+    [InlineData("""{"start":null}""", "Invalid start 'null'. Use a whole number from 0 to 9223372036854775807.")]
+    [InlineData(
+        """{"start":{"x":1}}""",
+        "Invalid start '{\"x\":1}'. Use a whole number from 0 to 9223372036854775807."
+    )]
+    [InlineData(
+        """{"begin":1}""",
+        "Unknown field 'begin'. Allowed fields: start, step, keyRetentionMs, format, period, "
+            + "yearBegins, chronological, starts."
+    )]
+    [InlineData("""{"start":1,"start":1}""", "The field 'start' is repeated. Send it once.")]
     [InlineData("""{"start":1,}""")]
     [InlineData("not json")]
-    [InlineData("""{"s\u0074art":1,"start":1}""")]
+    [InlineData("""{"s\u0074art":1,"start":1}""", "The field 'start' is repeated. Send it once.")]
     [InlineData("\"\\uD800\"")]
-    public async Task Rejects_a_malformed_create_body(string body)
+    public async Task Rejects_a_malformed_create_body(string body, string detail = InvalidBodyMessage)
     {
         var response = await _api.PutAsync("/v1/sequences/shapes", body);
-        Assert.Equal(
-            (HttpStatusCode.BadRequest, InvalidBodyMessage),
-            (response.Status, (string?)response.BodyJson["detail"])
-        );
+        Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
     }
 
     [Theory]
-    [InlineData("""{"start":-1}""", "A start must be 0 to 9223372036854775807.")]
-    [InlineData("""{"start":9223372036854775808}""", "A start must be 0 to 9223372036854775807.")]
-    [InlineData("""{"step":0}""", "A step must be 1 to 1000000000.")]
-    [InlineData("""{"step":1000000001}""", "A step must be 1 to 1000000000.")]
+    [InlineData("""{"start":-1}""", "Invalid start '-1'. Use a whole number from 0 to 9223372036854775807.")]
+    [InlineData(
+        """{"start":9223372036854775808}""",
+        "Invalid start '9223372036854775808'. Use a whole number from 0 to 9223372036854775807."
+    )]
+    [InlineData("""{"step":0}""", "Invalid step '0'. Use a whole number from 1 to 1000000000.")]
+    [InlineData("""{"step":1000000001}""", "Invalid step '1000000001'. Use a whole number from 1 to 1000000000.")]
     [InlineData(
         """{"keyRetentionMs":999}""",
-        "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days)."
+        "Invalid keyRetentionMs '999'. Use a whole number from 1000 to 2592000000."
     )]
     [InlineData(
         """{"keyRetentionMs":2592000001}""",
-        "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days)."
+        "Invalid keyRetentionMs '2592000001'. Use a whole number from 1000 to 2592000000."
     )]
     public async Task Rejects_out_of_range_settings(string body, string detail)
     {
@@ -156,7 +163,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
         var rejected = await _api.PostAsync("/v1/sequences/gone/next");
         Assert.Equal((HttpStatusCode.Conflict, "sequence-removed"), (rejected.Status, rejected.ErrorCode));
         Assert.Equal(
-            "The sequence 'gone' was removed. Create it to take ids again: with start 6 and the step it had, to go on where it ended.",
+            "The sequence 'gone' was removed. Create it again. To continue where it ended, use start 6 and the same step.",
             (string?)rejected.BodyJson["detail"]
         );
         Assert.Equal("sequence-not-found", (await _api.PostAsync("/v1/sequences/gone/next?create=false")).ErrorCode);
@@ -192,16 +199,18 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [Theory]
     [InlineData("")]
     [InlineData("{}")]
-    [InlineData("""{"keyRetentionMs":1000,"step":1}""")]
-    [InlineData("""{"keyRetentionMs":"7d"}""")]
     [InlineData(
-        """{"keyRetentionMs":0}""",
-        "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days)."
+        """{"keyRetentionMs":1000,"step":1}""",
+        "Unknown field 'step'. Allowed fields: keyRetentionMs, format."
     )]
+    [InlineData(
+        """{"keyRetentionMs":"7d"}""",
+        "Invalid keyRetentionMs '\"7d\"'. Use a whole number from 1000 to 2592000000."
+    )]
+    [InlineData("""{"keyRetentionMs":0}""", "Invalid keyRetentionMs '0'. Use a whole number from 1000 to 2592000000.")]
     public async Task Rejects_an_invalid_update_body(
         string body,
-        string detail =
-            "The body must be a JSON object with keyRetentionMs, a whole number, or with format, a text, and nothing else."
+        string detail = "Send exactly one of the fields keyRetentionMs and format."
     )
     {
         var response = await _api.SendAsync("PATCH", "/v1/sequences/kept", body);
@@ -279,19 +288,19 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     }
 
     [Theory]
-    [InlineData("limit=0", "limit is '0'; allowed: a whole number from 1 to 9223372036854775807.")]
-    [InlineData("limit=-1", "limit is '-1'; allowed: a whole number from 1 to 9223372036854775807.")]
+    [InlineData("limit=0", "Invalid limit '0'. Use a whole number from 1 to 9223372036854775807.")]
+    [InlineData("limit=-1", "Invalid limit '-1'. Use a whole number from 1 to 9223372036854775807.")]
     [InlineData(
         "limit=9223372036854775808",
-        "limit is '9223372036854775808'; allowed: a whole number from 1 to 9223372036854775807."
+        "Invalid limit '9223372036854775808'. Use a whole number from 1 to 9223372036854775807."
     )]
-    [InlineData("limit=x", "limit is 'x'; allowed: a whole number from 1 to 9223372036854775807.")]
+    [InlineData("limit=x", "Invalid limit 'x'. Use a whole number from 1 to 9223372036854775807.")]
     [InlineData(
         "after=a%20b",
-        "after is 'a b': A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -"
+        "Invalid after 'a b'. A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -"
     )]
-    [InlineData("read=dirty", "read is 'dirty'; allowed: linearizable or local.")]
-    [InlineData("read=", "read is ''; allowed: linearizable or local.")]
+    [InlineData("read=dirty", "Invalid read 'dirty'. Use linearizable or local.")]
+    [InlineData("read=", "Invalid read ''. Use linearizable or local.")]
     public async Task Rejects_an_invalid_list_query(string query, string detail)
     {
         var response = await _api.GetAsync($"/v1/sequences?{query}");

@@ -131,7 +131,7 @@ public sealed class SessionEndpointsTests(SingleMemberFixture member) : IClassFi
             );
             Assert.Equal(HttpStatusCode.BadRequest, response.Status);
             Assert.Equal(
-                "Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited must be given together, each a whole number from 1 on.",
+                "Send Ordo-Session, Ordo-Request and Ordo-Lowest-Awaited together, each as a positive whole number.",
                 (string?)response.BodyJson["detail"]
             );
         }

@@ -6,9 +6,6 @@ namespace Ordo.Server.Tests.Http;
 
 public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
-    private const string InvalidBodyMessage =
-        "The body must be a JSON object with at most maxMessages, maxBytes and maxAgeMs, whole numbers, and onlyCovered, true or false, each once.";
-
     private readonly TestApiClient _api = member.Api;
 
     [Fact]
@@ -39,14 +36,24 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
     }
 
     [Theory]
-    [InlineData("[]")]
-    [InlineData("""{"maxMessages":"3"}""")]
-    [InlineData("""{"maxAge":3}""")]
+    [InlineData(
+        "[]",
+        "The body is not a valid JSON object. Send an object with the fields "
+            + "maxMessages, maxBytes, maxAgeMs, onlyCovered."
+    )]
+    [InlineData(
+        """{"maxMessages":"3"}""",
+        "Invalid maxMessages '\"3\"'. Use a whole number from 0 to 9223372036854775807."
+    )]
+    [InlineData(
+        """{"maxAge":3}""",
+        "Unknown field 'maxAge'. Allowed fields: maxMessages, maxBytes, maxAgeMs, onlyCovered."
+    )]
     [InlineData(
         """{"maxMessages":-3}""",
-        "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds."
+        "Invalid maxMessages '-3'. Use a whole number from 0 to 9223372036854775807."
     )]
-    public async Task Rejects_invalid_retention_settings(string body, string detail = InvalidBodyMessage)
+    public async Task Rejects_invalid_retention_settings(string body, string detail)
     {
         var response = await _api.PutAsync("/v1/topics/wrong", body);
         Assert.Equal((HttpStatusCode.BadRequest, detail), (response.Status, (string?)response.BodyJson["detail"]));
@@ -72,7 +79,7 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
         Assert.Equal(["z:B", "z:a", "z:b"], await ListTopicNamesAsync("?after=z:"));
         Assert.Equal(["z:a"], await ListTopicNamesAsync("?after=z:B&limit=1&read=local"));
         Assert.Equal(
-            "after is 'a b': A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
+            "Invalid after 'a b'. A topic name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
             (string?)(await _api.GetAsync("/v1/topics?after=a%20b")).BodyJson["detail"]
         );
     }
@@ -96,8 +103,14 @@ public sealed partial class TopicEndpointsTests(SingleMemberFixture member) : IC
     }
 
     [Theory]
-    [InlineData("{}", "The body must be a JSON object with next, a cursor or an offset, and nothing else.")]
-    [InlineData("""{"next":0}""", "An offset must be 1 to 9223372036854775807.")]
+    [InlineData(
+        "{}",
+        "The field 'next' is missing. Use the cursor of an earlier response, or an offset of at least 1."
+    )]
+    [InlineData(
+        """{"next":0}""",
+        "Invalid next '0'. Use the cursor of an earlier response, or an offset of at least 1."
+    )]
     public async Task Rejects_a_missing_or_invalid_consumer_offset(string body, string detail) =>
         Assert.Equal(detail, (string?)(await _api.PutAsync("/v1/topics/read/readers/mailer", body)).BodyJson["detail"]);
 

@@ -126,8 +126,12 @@ public sealed class ServerConfigurationTests : IDisposable
         "9437185",
         "storage:segmentBytes is '9437185' (command line); allowed: 9437184 to 268435456 bytes, a multiple of 8."
     )]
-    [InlineData("tls:certificate", "own.pem", "tls:key is not set; allowed: a file in PEM, as tls:certificate is set.")]
-    [InlineData("tls:key", "own.key", "tls:certificate is not set; allowed: a file in PEM, as tls:key is set.")]
+    [InlineData(
+        "tls:certificate",
+        "own.pem",
+        "tls:key is not set; allowed: a PEM file, because tls:certificate is set."
+    )]
+    [InlineData("tls:key", "own.key", "tls:certificate is not set; allowed: a PEM file, because tls:key is set.")]
     [InlineData(
         "log:level",
         "loud",
@@ -181,7 +185,7 @@ public sealed class ServerConfigurationTests : IDisposable
             WriteAndReadConfiguration(CreateConfigFileJson(""), ("member", "1"), (key, "1"))
         );
         Assert.StartsWith(
-            $"{key} is '1' (command line); allowed: only the keys cluster:members, member,",
+            $"{key} (command line) is not a setting; allowed: cluster:members, member,",
             failure.Message,
             StringComparison.Ordinal
         );
@@ -217,7 +221,7 @@ public sealed class ServerConfigurationTests : IDisposable
         var failure = Assert.Throws<ConfigurationException>(() =>
             WriteAndReadConfiguration(CreateConfigFileJson("")).ToOptions()
         );
-        Assert.Equal("No member is chosen: give --member: one of 1, 2.", failure.Message);
+        Assert.Equal("No member is chosen. Use --member with one of 1, 2.", failure.Message);
     }
 
     [Fact]
@@ -237,7 +241,7 @@ public sealed class ServerConfigurationTests : IDisposable
     {
         var failure = Assert.Throws<ConfigurationException>(() => ServerConfiguration.Read(_temporaryFolder.Path, []));
         Assert.EndsWith(
-            "is a directory: give the file, such as " + _temporaryFolder["ordo.json"] + ".",
+            "is a directory. Specify a file, such as " + _temporaryFolder["ordo.json"] + ".",
             failure.Message,
             StringComparison.Ordinal
         );
@@ -313,10 +317,78 @@ public sealed class ServerConfigurationTests : IDisposable
         ];
         Assert.Equal(
             "a:b",
-            SettingDefinitions.EtcdUserAndPassword.GetValue(
-                WriteAndReadConfiguration(CreateConfigFileJson(""), values).ToOptions()
-            )
+            WriteAndReadConfiguration(CreateConfigFileJson(""), values).ToOptions().EtcdOptions.UserAndPassword
         );
+    }
+
+    [Theory]
+    [InlineData("access:admin")]
+    [InlineData("access:admn")]
+    [InlineData("etcd:user")]
+    public void Errors_do_not_show_secrets(string key)
+    {
+        var error = Assert.Throws<ConfigurationException>(() =>
+            WriteAndReadConfiguration(CreateConfigFileJson(""), (key, "hunter2"))
+        );
+
+        Assert.StartsWith(key, error.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain("hunter2", error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("access:admin")]
+    [InlineData("etcd:user")]
+    public void Effective_settings_do_not_show_secrets(string key)
+    {
+        var configuration = WriteAndReadConfiguration(
+            CreateConfigFileJson(""),
+            ("member", "1"),
+            (key, "a:secret-of-sufficient-length")
+        );
+
+        Assert.Contains(
+            new EffectiveSetting(key, "(set, and not shown)", "command line"),
+            configuration.GetEffectiveSettings()
+        );
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("-1")]
+    [InlineData("9223372036854775807")]
+    public void Every_numeric_setting_rejects_an_extreme_value(string value)
+    {
+        var numericSettings = Settings
+            .In(SettingScope.Standalone)
+            .Where(setting => long.TryParse(setting.Format(new OrdoMemberOptions()), out _))
+            .ToList();
+
+        Assert.NotEmpty(numericSettings);
+        Assert.All(numericSettings, setting =>
+        {
+            var error = Assert.Throws<ConfigurationException>(() =>
+                WriteAndReadConfiguration(CreateConfigFileJson(""), (setting.Key, value))
+            );
+            Assert.StartsWith(
+                $"{setting.Key} is '{value}' (command line); allowed: ",
+                error.Message,
+                StringComparison.Ordinal
+            );
+        });
+    }
+
+    [Fact]
+    public void The_backend_name_is_case_insensitive()
+    {
+        var configuration = WriteAndReadConfiguration(
+            CreateConfigFileJson(""),
+            ("member", "1"),
+            ("backend", "ETCD"),
+            ("etcd:servers", "a:1, b:2")
+        );
+
+        Assert.Equal("etcd", configuration.ToOptions().LogBackendName);
+        Assert.Equal(["a:1", "b:2"], configuration.ToOptions().EtcdOptions.ServerAddresses);
     }
 
     private static string CreateConfigFileJson(string extraProperties) => "{" + extraProperties + MembersJson + "}";

@@ -2,22 +2,21 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Options;
 
-/// <summary>docs/OPERATIONS.md says of every setting what the program does.</summary>
+/// <summary>docs/OPERATIONS.md lists every setting with its default and limits.</summary>
 public sealed class SettingsDocumentationTests
 {
-    public static TheoryData<string> SettingKeys =>
-        [.. SettingDefinitions.ForStandaloneServer.Select(setting => setting.Key)];
+    public static TheoryData<string> Keys => [.. Settings.In(SettingScope.Standalone).Select(setting => setting.Key)];
 
     [Theory]
-    [MemberData(nameof(SettingKeys))]
+    [MemberData(nameof(Keys))]
     public void Every_setting_is_documented_with_its_default_and_allowed_values(string key)
     {
-        var setting = SettingDefinitions.ForStandaloneServer.Single(setting => setting.Key == key);
+        var setting = Settings.Get(key);
         var row = Assert
             .Single(ReadOperationsGuide(), line => line.StartsWith($"| `{key}` |", StringComparison.Ordinal))
             .Replace("`", "", StringComparison.Ordinal);
         if (
-            setting.GetValue(new OrdoMemberOptions { Bootstrap = false })
+            setting.Format(new OrdoMemberOptions { Bootstrap = false })
             is { Length: > 0 }
                 and not "0"
                 and var defaultValue
@@ -25,9 +24,9 @@ public sealed class SettingsDocumentationTests
         {
             Assert.Contains($"| {defaultValue} |", row, StringComparison.Ordinal);
             Assert.Contains(
-                setting.AllowedValuesText.Split(' ') is [var min, "to", var max, ..]
+                setting.AllowedValues.Split(' ') is [var min, "to", var max, ..]
                     ? $"{min} to {max}"
-                    : setting.AllowedValuesText,
+                    : setting.AllowedValues,
                 row,
                 StringComparison.Ordinal
             );

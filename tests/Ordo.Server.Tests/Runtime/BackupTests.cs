@@ -1,5 +1,6 @@
 using Ordo.Primitives;
 using Ordo.Replication;
+using Ordo.Server.Backends.Etcd;
 using Ordo.Server.Runtime;
 using Ordo.StateMachine;
 using Ordo.Storage;
@@ -49,7 +50,7 @@ public sealed class BackupTests
         Assert.NotEqual(ClusterId, clusterId);
         Assert.Throws<MemberInvariantException>(() => RestoreToDisk(disk, configuration, backup));
 
-        using var directory = MemberDirectory.Open(disk, "there", new MemberId(1));
+        using var directory = DataDirectories.Open(disk, "there", new MemberId(1));
         using var storage = directory.OpenStorage(new WalOptions());
         var state = storage.RecoveredState.StateMachineState;
         Assert.True(state.Sequences.TryGet("a", out var sequence));
@@ -79,7 +80,7 @@ public sealed class BackupTests
             isSecure: false,
             [],
             DateTimeOffset.UnixEpoch,
-            etcdCluster
+            etcdCluster is null ? null : new EtcdLogBackendFactory(etcdCluster)
         );
         var isFinished = false;
         for (var operations = 0; !isFinished; operations++)
@@ -87,7 +88,7 @@ public sealed class BackupTests
             foreach (var losesPower in new[] { false, true })
             {
                 var disk = new MemoryDisk();
-                using (var restore = PendingRestore.Begin(disk, "there"))
+                using (var restore = DataDirectories.BeginRestore(disk, "there"))
                 {
                     disk.InjectFailureUntilRestart(operations);
                     isFinished = Record.Exception(() => FinishRestore(restore, configuration, state)) is null;
@@ -103,7 +104,7 @@ public sealed class BackupTests
                 }
 
                 if (
-                    Record.Exception(() => MemberDirectory.Open(disk, "there", FirstMemberId).Dispose()) is
+                    Record.Exception(() => DataDirectories.Open(disk, "there", FirstMemberId).Dispose()) is
                     { } rejection
                 )
                 {
@@ -111,7 +112,7 @@ public sealed class BackupTests
                     RestoreToDisk(disk, configuration, state);
                 }
 
-                using var directory = MemberDirectory.Open(disk, "there", FirstMemberId);
+                using var directory = DataDirectories.Open(disk, "there", FirstMemberId);
                 using var storage = directory.OpenStorage(new WalOptions());
                 Assert.Equal(state.Hash, storage.RecoveredState.StateMachineState.Hash);
             }
@@ -147,7 +148,7 @@ public sealed class BackupTests
 
         var files = disk.ListFiles();
         var rejection = Assert.Throws<MemberInvariantException>(() =>
-            MemberDirectory.Open(disk, "there", FirstMemberId)
+            DataDirectories.Open(disk, "there", FirstMemberId)
         );
         Assert.Contains("'member' is missing", rejection.Message, StringComparison.Ordinal);
         Assert.Equal(files, disk.ListFiles());
@@ -155,7 +156,7 @@ public sealed class BackupTests
 
     private static void RestoreToDisk(MemoryDisk disk, ClusterConfiguration configuration, OrdoState state)
     {
-        using var restore = PendingRestore.Begin(disk, "there");
+        using var restore = DataDirectories.BeginRestore(disk, "there");
         FinishRestore(restore, configuration, state);
     }
 

@@ -53,12 +53,6 @@ public sealed class ClusterStatusTests
             StateMachinePosition = 0,
             StateHash = default,
             PendingCommandCount = 0,
-            SequenceCount = 0,
-            RegisteredNumberCount = 0,
-            IdempotencyKeyCount = 0,
-            TopicCount = 0,
-            TopicBytes = 0,
-            IssuedIdCount = 0,
             HasFreeDiskSpace = true,
             PeerStatuses = peerStatuses,
             Configuration = ClusterConfiguration.CreateInitial(
@@ -71,7 +65,14 @@ public sealed class ClusterStatusTests
             .Select(id => new ConfiguredMember(id, new DnsEndPoint("x", id), $"x:{id}"))
             .ToList();
         return ClusterStatus
-            .Create(localInfo.Configuration, configured, _ => null, localInfo, unreachableBefore: new Instant(1))
+            .Create(
+                localInfo.Configuration,
+                configured,
+                _ => null,
+                localInfo,
+                unreachableBefore: new Instant(1),
+                new LogBackendStatus("raft", [], IsHealthy: true, "")
+            )
             .Members.Select(member => member.Role);
     }
 }

@@ -14,7 +14,7 @@ public sealed class MemberDirectoryTests
     public void Missing_log_prevents_the_member_from_starting()
     {
         var disk = new MemoryDisk();
-        using (var directory = MemberDirectory.Open(disk, "data", LocalMemberId))
+        using (var directory = DataDirectories.Open(disk, "data", LocalMemberId))
         {
             directory.UpdateIdentity(
                 BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
@@ -31,7 +31,7 @@ public sealed class MemberDirectoryTests
             disk.DeleteFile(name);
         }
 
-        using var reopened = MemberDirectory.Open(disk, "data", LocalMemberId);
+        using var reopened = DataDirectories.Open(disk, "data", LocalMemberId);
         var exception = Assert.Throws<MemberInvariantException>(() => reopened.OpenStorage(new WalOptions()));
         Assert.Contains("its log is gone", exception.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(disk.ListFiles(), name => name.StartsWith("wal-", StringComparison.Ordinal));
@@ -44,7 +44,7 @@ public sealed class MemberDirectoryTests
         {
             var disk = new MemoryDisk();
             Guid oldDirectoryId;
-            using (var directory = MemberDirectory.Open(disk, "data", LocalMemberId))
+            using (var directory = DataDirectories.Open(disk, "data", LocalMemberId))
             {
                 oldDirectoryId = directory.Identity.DirectoryId;
                 directory.UpdateIdentity(
@@ -59,7 +59,7 @@ public sealed class MemberDirectoryTests
             }
 
             disk.SimulatePowerLoss(new SeededRandom((ulong)operations));
-            using var reopened = MemberDirectory.Open(disk, "data", LocalMemberId);
+            using var reopened = DataDirectories.Open(disk, "data", LocalMemberId);
             if (reopened.Identity.DirectoryId == oldDirectoryId)
             {
                 Assert.InRange(operations, 0, 4); // Nothing has happened: the member asks again.
@@ -81,16 +81,16 @@ public sealed class MemberDirectoryTests
     public void Directory_belongs_to_one_member_and_is_locked_while_open()
     {
         var disk = new MemoryDisk();
-        using (MemberDirectory.Open(disk, "data", LocalMemberId))
+        using (DataDirectories.Open(disk, "data", LocalMemberId))
         {
-            Assert.Throws<DirectoryLockedException>(() => MemberDirectory.Open(disk, "data", LocalMemberId));
+            Assert.Throws<DirectoryLockedException>(() => DataDirectories.Open(disk, "data", LocalMemberId));
         }
 
         Assert.Contains(
             "--member 1",
-            Assert.Throws<MemberInvariantException>(() => MemberDirectory.Open(disk, "data", new MemberId(2))).Message,
+            Assert.Throws<MemberInvariantException>(() => DataDirectories.Open(disk, "data", new MemberId(2))).Message,
             StringComparison.Ordinal
         );
-        MemberDirectory.Open(disk, "data", LocalMemberId).Dispose();
+        DataDirectories.Open(disk, "data", LocalMemberId).Dispose();
     }
 }

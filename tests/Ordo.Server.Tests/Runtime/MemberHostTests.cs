@@ -54,8 +54,8 @@ public sealed class MemberHostTests : IDisposable
         Assert.Equal(
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result
-                .FirstIdOrOffset
+                .Result.GetPayload<IssuedIds>()
+                .FirstId
         );
 
         var (flushStarted, failFlush) = (CreateCompletionSource(), new ManualResetEventSlim());
@@ -129,8 +129,8 @@ public sealed class MemberHostTests : IDisposable
         Assert.Equal(
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result
-                .FirstIdOrOffset
+                .Result.GetPayload<IssuedIds>()
+                .FirstId
         );
     }
 
@@ -147,7 +147,7 @@ public sealed class MemberHostTests : IDisposable
         );
         for (var attempt = 0; attempt < 5; attempt++)
         {
-            Assert.NotNull(((IPeerHost)host).HandleHandshake(handshake));
+            Assert.NotNull(host.Peers.HandleHandshake(handshake));
         }
 
         var line = Assert.Single(GetPeerRejectionWarnings());
@@ -156,11 +156,11 @@ public sealed class MemberHostTests : IDisposable
         Assert.Contains("belongs to cluster", host.PeerRejectionReason, StringComparison.Ordinal);
 
         _timeProvider.Advance(TimeSpan.FromSeconds(61));
-        ((IPeerHost)host).HandleHandshake(handshake);
+        host.Peers.HandleHandshake(handshake);
         Assert.Equal(2, GetPeerRejectionWarnings().Count);
         var identity = GetDirectoryIdentity(host);
         Assert.Null(
-            ((IPeerHost)host).HandleHandshake(
+            host.Peers.HandleHandshake(
                 new Handshake(
                     new MemberId(2),
                     new MemberId(1),
@@ -177,32 +177,18 @@ public sealed class MemberHostTests : IDisposable
     public async Task Rejects_a_peer_below_the_cluster_feature_level()
     {
         await using var host = InitializeDirectoryAndStartHost(members: 1);
-        var outdatedHandshake = new Handshake(
+        var handshake = new Handshake(
             new MemberId(2),
             new MemberId(1),
             Guid.NewGuid(),
             SenderConfiguration: null,
             MaxFeatureLevel: FeatureLevel.Initial
         );
-        Assert.DoesNotContain(
-            "Update it.",
-            ((IPeerHost)host).HandleHandshake(outdatedHandshake),
-            StringComparison.Ordinal
-        );
-        Assert.Equal(
-            CommandStatus.Ok,
-            (
-                await host.SubmitAsync(
-                    Principal.System,
-                    new SetTopicCommand("news", default),
-                    session: null,
-                    LongRequestDeadline
-                )
-            )
-                .Result
-                .Status
-        );
-        Assert.EndsWith("Update it.", ((IPeerHost)host).HandleHandshake(outdatedHandshake), StringComparison.Ordinal);
+        await host.ReadAsync(state => state.Position, local: false, LongRequestDeadline); // The level is known after a step.
+        Assert.DoesNotContain("Update it.", host.Peers.HandleHandshake(handshake), StringComparison.Ordinal);
+
+        var outdatedHandshake = handshake with { MaxFeatureLevel = FeatureLevel.Initial - 1 };
+        Assert.EndsWith("Update it.", host.Peers.HandleHandshake(outdatedHandshake), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -218,7 +204,7 @@ public sealed class MemberHostTests : IDisposable
         await using (var host = StartHostOnExistingDirectory(members: 3))
         {
             acknowledged = Assert.IsType<IncarnationRecord>(
-                MemberDirectory.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Incarnations[^1]
+                DataDirectories.Open(_disk.Copy(), "data", new MemberId(1)).Identity.Incarnations[^1]
             );
         }
 
@@ -231,7 +217,7 @@ public sealed class MemberHostTests : IDisposable
                 session: null,
                 LongRequestDeadline
             );
-            Assert.NotNull(((IPeerHost)host).HandleHandshake(CreatePeerHandshake(host, acknowledged)));
+            Assert.NotNull(host.Peers.HandleHandshake(CreatePeerHandshake(host, acknowledged)));
             Assert.Equal(FailureKind.Unavailable, (await pendingCommand).Failure!.Value.Kind);
             Assert.Contains(
                 "older copy",
@@ -260,7 +246,7 @@ public sealed class MemberHostTests : IDisposable
         }
 
         await using var upToDateHost = StartHostOnExistingDirectory(members: 3);
-        Assert.Null(((IPeerHost)upToDateHost).HandleHandshake(CreatePeerHandshake(upToDateHost, acknowledged)));
+        Assert.Null(upToDateHost.Peers.HandleHandshake(CreatePeerHandshake(upToDateHost, acknowledged)));
     }
 
     [Fact]
@@ -269,9 +255,9 @@ public sealed class MemberHostTests : IDisposable
         await InitializeDirectoryAndStartHost(members: 3).DisposeAsync();
         _disk.FlipBits("wal-0000000000000001.log", 100, 1);
         await using var host = StartHostOnExistingDirectory(members: 3);
-        var corruptHandshake = ((IPeerHost)host).CreateOutgoingHandshake(new MemberId(2));
+        var corruptHandshake = host.Peers.CreateOutgoingHandshake(new MemberId(2));
         Assert.True(corruptHandshake.IsSenderDirectoryCorrupt);
-        Assert.NotNull(((IPeerHost)host).HandleHandshake(CreatePeerHandshake(host, default)));
+        Assert.NotNull(host.Peers.HandleHandshake(CreatePeerHandshake(host, default)));
         Assert.Contains(
             "is damaged at offset 64",
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
@@ -290,14 +276,9 @@ public sealed class MemberHostTests : IDisposable
                 IsVoter = false,
             }
         );
-        ((IPeerHost)host).HandleHandshake(
-            CreatePeerHandshake(host, default) with
-            {
-                SenderConfiguration = nextConfiguration,
-            }
-        );
-        await _logger.WaitForMessageAsync(LogLevel.Warning, "the member begins anew");
-        var resetHandshake = ((IPeerHost)host).CreateOutgoingHandshake(new MemberId(2));
+        host.Peers.HandleHandshake(CreatePeerHandshake(host, default) with { SenderConfiguration = nextConfiguration });
+        await _logger.WaitForMessageAsync(LogLevel.Warning, "The member rejoins with an empty directory");
+        var resetHandshake = host.Peers.CreateOutgoingHandshake(new MemberId(2));
         Assert.Equal(
             (null, false, false),
             (
@@ -307,7 +288,7 @@ public sealed class MemberHostTests : IDisposable
             )
         );
 
-        ((IPeerHost)host).HandleHandshake(
+        host.Peers.HandleHandshake(
             new Handshake(
                 new MemberId(2),
                 new MemberId(1),
@@ -346,8 +327,8 @@ public sealed class MemberHostTests : IDisposable
         Assert.Equal(
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result
-                .FirstIdOrOffset
+                .Result.GetPayload<IssuedIds>()
+                .FirstId
         );
         var (flushStarted, resumeFlush) = (CreateCompletionSource(), new ManualResetEventSlim());
         observableDisk.OnFlush = () =>
@@ -389,7 +370,7 @@ public sealed class MemberHostTests : IDisposable
     {
         public int CallCount { get; private set; }
 
-        public void OnCompleted(in CommandResult result) => CallCount++;
+        public void OnCompleted(in CommandResult result, ulong position) => CallCount++;
 
         public void OnFailed(in Failure failure) => CallCount++;
     }
@@ -416,11 +397,11 @@ public sealed class MemberHostTests : IDisposable
         Assert.Null(
             host.TrySubmit(callers[0], Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline)
         );
-        await ((IPeerHost)host).HandleMessageAsync(new MemberId(2), new Heartbeat(term, default, 1));
+        await host.Peers.HandleMessageAsync(new MemberId(2), new Heartbeat(term, default, 1));
         Assert.Null(
             host.TrySubmit(callers[1], Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline)
         );
-        await ((IPeerHost)host).HandleMessageAsync(new MemberId(3), new Heartbeat(term, default, 1));
+        await host.Peers.HandleMessageAsync(new MemberId(3), new Heartbeat(term, default, 1));
         Assert.Null(
             host.TrySubmit(callers[2], Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline)
         );
@@ -460,8 +441,8 @@ public sealed class MemberHostTests : IDisposable
         Assert.Equal(
             1,
             (await host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline))
-                .Result
-                .FirstIdOrOffset
+                .Result.GetPayload<IssuedIds>()
+                .FirstId
         );
     }
 
@@ -504,7 +485,7 @@ public sealed class MemberHostTests : IDisposable
         );
         bootstrapping.Start();
         Assert.NotNull(
-            ((IPeerHost)bootstrapping).HandleHandshake(
+            bootstrapping.Peers.HandleHandshake(
                 new Handshake(new MemberId(2), new MemberId(1), Guid.NewGuid(), SenderConfiguration: null)
             )
         );
@@ -516,7 +497,7 @@ public sealed class MemberHostTests : IDisposable
 
     private MemberHost InitializeDirectoryAndStartHost(int members, IDisk? disk = null)
     {
-        using (var directory = MemberDirectory.Open(_disk, "data", new MemberId(1)))
+        using (var directory = DataDirectories.Open(_disk, "data", new MemberId(1)))
         {
             directory.UpdateIdentity(CreateDirectoryIdentities(members)[0]);
         }
@@ -554,7 +535,7 @@ public sealed class MemberHostTests : IDisposable
 
     private static DirectoryIdentity GetDirectoryIdentity(MemberHost host)
     {
-        var handshake = ((IPeerHost)host).CreateOutgoingHandshake(new MemberId(2));
+        var handshake = host.Peers.CreateOutgoingHandshake(new MemberId(2));
         return new DirectoryIdentity(handshake.From, handshake.DirectoryId, handshake.SenderConfiguration);
     }
 
@@ -579,6 +560,6 @@ public sealed class MemberHostTests : IDisposable
         [
             .. _logger
                 .GetMessages(LogLevel.Warning)
-                .Where(line => line.StartsWith("Refused member", StringComparison.Ordinal)),
+                .Where(line => line.StartsWith("Rejected member", StringComparison.Ordinal)),
         ];
 }

@@ -127,6 +127,47 @@ public sealed class OrdoFaultsTests : IAsyncLifetime
         Assert.Equal(2, await NextOrderIdAsync());
     }
 
+    [Fact]
+    public async Task Faults_apply_to_calls_whose_session_has_expired()
+    {
+        await OrdersSequence.CreateAsync(cancellationToken: TestCancellationToken);
+        Assert.Equal(1, await NextOrderIdAsync());
+        _member.AdvanceTime(TimeSpan.FromDays(30));
+
+        _member.Faults.DropResponses(2);
+        _member.Faults.FailAsUnavailable();
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => NextOrderIdAsync());
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
+            OrdersSequence.SetKeyRetentionAsync(TimeSpan.FromHours(1), TestCancellationToken)
+        );
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextOrderIdAsync());
+        var sequence = await OrdersSequence.GetAsync(cancellationToken: TestCancellationToken);
+        Assert.Equal((2, TimeSpan.FromHours(1)), (sequence!.LastId, sequence.KeyRetention));
+    }
+
+    [Fact]
+    public async Task Paused_call_stays_paused_across_a_restart_and_takes_effect_once()
+    {
+        var paused = _member.Faults.PauseNextCall();
+        var id = NextOrderIdAsync();
+        await paused.WhenPaused.WaitAsync(TestCancellationToken);
+        await _member.RestartAsync();
+        Assert.Equal(1, await NextOrderIdAsync());
+        paused.Resume();
+        Assert.Equal(2, await id);
+        Assert.Equal(3, await NextOrderIdAsync());
+    }
+
+    [Fact]
+    public async Task Leader_loss_fails_the_first_calls_of_a_client_and_uses_no_fault()
+    {
+        _member.Faults.DropRequests();
+        _member.Faults.LoseLeader();
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => NextOrderIdAsync());
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => OrdersSequence.RemoveAsync(TestCancellationToken));
+        Assert.Equal(1, _member.Faults.PendingCount);
+    }
+
     private Task<long> NextOrderIdAsync() => NextOrderIdAsync(null);
 
     private Task<long> NextOrderIdAsync(string? idempotencyKey) =>

@@ -85,6 +85,19 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Calls_in_flight_during_a_restart_take_effect_once()
+    {
+        Assert.Equal(1, await OrdersSequence.NextAsync(TestCancellationToken));
+        var calls = Enumerable
+            .Range(0, 500)
+            .Select(_ => OrdersSequence.NextAsync(TestCancellationToken).AsTask())
+            .ToList();
+        await _member.RestartAsync();
+        Assert.Equal(Enumerable.Range(2, 500).Select(id => (long)id), (await Task.WhenAll(calls)).Order());
+        Assert.Equal(502, await OrdersSequence.NextAsync(TestCancellationToken));
+    }
+
+    [Fact]
     public async Task Invalid_option_fails_at_start()
     {
         await Assert.ThrowsAsync<ArgumentException>(() =>
@@ -97,6 +110,8 @@ public sealed class OrdoTestMemberTests : IAsyncLifetime
     {
         var disposed = await OrdoTestMember.StartAsync();
         await disposed.DisposeAsync();
-        Assert.Throws<ObjectDisposedException>(() => disposed.Client.GetSequence("orders"));
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () =>
+            await disposed.Client.GetSequence("orders").NextAsync(TestCancellationToken)
+        );
     }
 }

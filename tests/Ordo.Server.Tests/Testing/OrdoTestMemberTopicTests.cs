@@ -21,9 +21,12 @@ public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
     {
         _member.Faults.DropResponses();
         await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () =>
-            await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", TestCancellationToken)
+            await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", cancellationToken: TestCancellationToken)
         );
-        Assert.Equal(1, await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", TestCancellationToken));
+        Assert.Equal(
+            1,
+            await ScoresTopic.PublishAsync("1:0", idempotencyKey: "goal-1", cancellationToken: TestCancellationToken)
+        );
         _member.Faults.FailAsUnavailable();
         await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
             await ScoresTopic.PublishAsync("2:0", cancellationToken: TestCancellationToken)

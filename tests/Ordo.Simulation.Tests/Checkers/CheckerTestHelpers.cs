@@ -39,17 +39,14 @@ internal static class CheckerTestHelpers
                 sessionRequestId,
                 command
             ),
-            result ?? CreateIdsResult(first, last)
+            result ?? (command is PublishCommand ? CreateOffsetsResult(first, last) : CreateIdsResult(first, last))
         );
 
-    public static CommandResult CreateIdsResult(long first, long last) =>
-        new()
-        {
-            Status = CommandStatus.Ok,
-            FirstIdOrOffset = first,
-            LastIdOrOffset = last,
-            SequenceStep = 1,
-        };
+    public static CommandResult CreateIdsResult(long first, long last, long step = 1) =>
+        CommandResult.Ok(new IssuedIds(first, last, step));
+
+    public static CommandResult CreateOffsetsResult(long first, long last) =>
+        CommandResult.Ok(new PublishedOffsets(first, last));
 
     /// <summary>The checker sees that a promise is broken, and says so in its own name.</summary>
     public static void AssertViolation(string checker, Action action) =>

@@ -39,21 +39,14 @@ public sealed class ClientHistoryCheckerTests
             CreateCommandExecution(
                 1,
                 new CreateSequenceCommand("a", 10, 5),
-                result: CommandResult.FromStatus(CommandStatus.Ok)
+                result: CommandResult.Ok(new SequenceSettings(10, 5, 5, 1000, AlreadyExisted: false))
             )
         );
         AssertViolation(nameof(IdOrderChecker), () =>
             checker.OnCommandApplied(CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, 1, 1))
         );
         checker.OnCommandApplied(
-            CreateCommandExecution(
-                2,
-                NextIdsWithoutIdempotencyKey,
-                result: CreateIdsResult(10, 10) with
-                {
-                    SequenceStep = 5,
-                }
-            )
+            CreateCommandExecution(2, NextIdsWithoutIdempotencyKey, result: CreateIdsResult(10, 10, step: 5))
         );
         AssertViolation(nameof(IdOrderChecker), () =>
             checker.OnCommandApplied(CreateCommandExecution(3, NextIdsWithoutIdempotencyKey, 11, 11))
@@ -139,7 +132,7 @@ public sealed class ClientHistoryCheckerTests
                 NextIdsWithIdempotencyKey,
                 result: CreateIdsResult(1, 1) with
                 {
-                    IsReplayed = true,
+                    Replay = ReplaySource.IdempotencyKey,
                 }
             )
         );
@@ -153,7 +146,12 @@ public sealed class ClientHistoryCheckerTests
                 result: CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused)
             )
         );
-        Assert.Equal(1ul, checker.CheckResponse("a", "k", CreateIdsResult(1, 1) with { IsReplayed = true }).Position);
+        Assert.Equal(
+            1ul,
+            checker
+                .CheckResponse("a", "k", CreateIdsResult(1, 1) with { Replay = ReplaySource.IdempotencyKey })
+                .Position
+        );
         AssertViolation(nameof(ExactlyOnceChecker), () => checker.CheckResponse("a", "k", CreateIdsResult(2, 2)));
         AssertViolation(nameof(ExactlyOnceChecker), () =>
             checker.OnCommandApplied(CreateCommandExecution(4, NextIdsWithIdempotencyKey, 2, 2))
@@ -165,7 +163,7 @@ public sealed class ClientHistoryCheckerTests
                     NextIdsWithIdempotencyKey,
                     result: CreateIdsResult(7, 7) with
                     {
-                        IsReplayed = true,
+                        Replay = ReplaySource.IdempotencyKey,
                     }
                 )
             )

@@ -56,7 +56,7 @@ public sealed class RegisterNumberCheckerTests
             CreateCommandExecution(
                 2,
                 new VoidNumberCommand("i", "2026-1", "x"),
-                result: CreateIssueResult(1, LastDayOfYear)
+                result: CreateVoidResult(1, LastDayOfYear)
             )
         );
         AssertViolation(CheckerName, () =>
@@ -64,7 +64,7 @@ public sealed class RegisterNumberCheckerTests
                 CreateCommandExecution(
                     3,
                     new VoidNumberCommand("i", "2026-1", "x"),
-                    result: CreateIssueResult(1, LastDayOfYear)
+                    result: CreateVoidResult(1, LastDayOfYear)
                 )
             )
         );
@@ -75,7 +75,7 @@ public sealed class RegisterNumberCheckerTests
                     SampleIssueNumbersCommand,
                     result: CreateIssueResult(1, LastDayOfYear) with
                     {
-                        IsReplayedByIdempotencyKey = true,
+                        Replay = ReplaySource.IdempotencyKey,
                     }
                 )
             )
@@ -105,7 +105,7 @@ public sealed class RegisterNumberCheckerTests
             CreateCommandExecution(
                 2,
                 new VoidNumberCommand("i", "2026-1", "x"),
-                result: CreateIssueResult(1, LastDayOfYear)
+                result: CreateVoidResult(1, LastDayOfYear)
             )
         );
         AssertViolation(CheckerName, () => _checker.CheckFinalState([])); // The archive does not know that it is void.
@@ -113,14 +113,12 @@ public sealed class RegisterNumberCheckerTests
     }
 
     private static CommandResult CreateIssueResult(long id, DateOnly date) =>
-        new()
-        {
-            Status = CommandStatus.Ok,
-            FirstIdOrOffset = id,
-            LastIdOrOffset = id,
-            SequenceStep = 1,
-            NumberTemplate = new NumberTemplate(date, $"{date.Year}-", 1, ""),
-        };
+        CommandResult.Ok(new IssuedIds(id, id, Template: CreateTemplate(date)));
+
+    private static CommandResult CreateVoidResult(long id, DateOnly date) =>
+        CommandResult.Ok(new VoidedNumber(id, VoidedAtMs: 0, CreateTemplate(date)));
+
+    private static NumberTemplate CreateTemplate(DateOnly date) => new(date, $"{date.Year}-", 1, "");
 
     private static IssuedNumberDescription CreateNumberDescription(string? voidReason) =>
         new("2026", 1, "2026-1", LastDayOfYear, 0, "k", 0, voidReason);

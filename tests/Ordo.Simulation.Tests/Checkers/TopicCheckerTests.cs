@@ -33,12 +33,12 @@ public sealed class TopicCheckerTests
     {
         var offsets = new TopicOffsetChecker();
         offsets.OnCommandApplied(CreateCommandExecution(1, CreatePublishCommand("a"), 1, 1));
-        Assert.Equal(1ul, offsets.CheckPublishResponse(CreatePublishCommand("a"), CreateIdsResult(1, 1)).Position);
+        Assert.Equal(1ul, offsets.CheckPublishResponse(CreatePublishCommand("a"), CreateOffsetsResult(1, 1)).Position);
         AssertViolation(nameof(TopicOffsetChecker), () =>
-            offsets.CheckPublishResponse(CreatePublishCommand("a"), CreateIdsResult(2, 2))
+            offsets.CheckPublishResponse(CreatePublishCommand("a"), CreateOffsetsResult(2, 2))
         );
         AssertViolation(nameof(TopicOffsetChecker), () =>
-            offsets.CheckPublishResponse(CreatePublishCommand("b"), CreateIdsResult(1, 1))
+            offsets.CheckPublishResponse(CreatePublishCommand("b"), CreateOffsetsResult(1, 1))
         );
     }
 
@@ -148,7 +148,31 @@ public sealed class TopicCheckerTests
             CreateCommandExecution(1, new RaiseFeatureLevelCommand(2), result: OkResult),
             [Member2Id]
         );
-        Assert.Equal(2, checker.CurrentLevel);
+    }
+
+    [Fact]
+    public void Detects_a_wrong_decision_about_an_expected_offset()
+    {
+        var offsets = new TopicOffsetChecker();
+        var mismatch = CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(1));
+        var publish = CreatePublishCommand("a") with { ExpectedOffset = 2 };
+        offsets.OnCommandApplied(CreateCommandExecution(1, publish, result: mismatch));
+        AssertViolation(nameof(TopicOffsetChecker), () =>
+            offsets.OnCommandApplied(CreateCommandExecution(2, publish, 1, 1))
+        );
+        AssertViolation(nameof(TopicOffsetChecker), () =>
+            offsets.OnCommandApplied(CreateCommandExecution(2, publish with { ExpectedOffset = 1 }, result: mismatch))
+        );
+    }
+
+    [Fact]
+    public void Detects_a_reply_before_its_event_and_a_skipped_event()
+    {
+        StateEvent[] events = [new TopicCreated("t") { Position = 2 }, new TopicRemoved("t") { Position = 3 }];
+        var checker = new EventOrderChecker(Member2Id, events);
+        checker.OnAnswer(position: 1);
+        AssertViolation(nameof(EventOrderChecker), () => checker.OnAnswer(position: 2));
+        AssertViolation(nameof(EventOrderChecker), () => checker.OnEvents([events[1]], new OrdoState()));
     }
 
     private static PublishCommand CreatePublishCommand(params string[] messages) =>

@@ -34,6 +34,7 @@ public sealed class EtcdSimulationTests
         var firstSeed = (ulong)TestSeed.Get();
         var count = TestRun.ChooseRoundCountByTier(defaultTier: 8, higherTiers: 30);
         var (trimmed, overwritten) = (0L, 0L);
+        var (shutdowns, passedProbes) = (0L, 0L);
         for (var seed = firstSeed; seed < firstSeed + (ulong)count; seed++)
         {
             var profile = SimulationProfile.CreateRandom(new SeededRandom(seed), "all") with
@@ -48,9 +49,13 @@ public sealed class EtcdSimulationTests
             Assert.True(violation is null, $"seed {seed}: {violation}");
             trimmed += etcd.TrimmedKeyCount;
             overwritten += etcd.OverwritingPutCount;
+            shutdowns += etcd.World.Counters.GracefulShutdowns;
+            passedProbes += etcd.World.Counters.ReadinessProbesPassed;
         }
 
         Assert.True(trimmed > 35 * count, "Hardly anything left etcd.");
         Assert.True(overwritten > 4 * count, "Hardly any put came late.");
+        Assert.True(shutdowns > 0, $"No member shut down gracefully in the seeds from {firstSeed}.");
+        Assert.True(passedProbes > 10 * count, "Hardly any readiness probe passed.");
     }
 }

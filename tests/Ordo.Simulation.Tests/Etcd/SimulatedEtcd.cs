@@ -7,7 +7,7 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 /// <summary>
 /// What an etcd does for the members of a simulated world: it keeps keys, and has no majority now and then.
 /// </summary>
-internal sealed class SimulatedEtcd
+internal sealed class SimulatedEtcd : ISimulatedLogBackend
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);
 
@@ -24,9 +24,7 @@ internal sealed class SimulatedEtcd
 
     public SimulatedEtcd(ulong seed, SimulationProfile profile)
     {
-        _world = new SimulationWorld(seed, profile, backendFactory: (process, recovered) =>
-            new MemberBackendConnection(this, process, recovered)
-        );
+        _world = new SimulationWorld(seed, profile, externalLogBackend: this);
         _random = _world.CreateNamedRandom("etcd");
         for (
             var time = TimeSpan.FromSeconds(2);
@@ -44,6 +42,8 @@ internal sealed class SimulatedEtcd
     /// <summary>The world with its members.</summary>
     public SimulationWorld World => _world;
 
+    public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory("simulated");
+
     /// <summary>How many keys were removed because all snapshots cover them.</summary>
     public long TrimmedKeyCount { get; private set; }
 
@@ -51,6 +51,9 @@ internal sealed class SimulatedEtcd
 
     /// <summary>How many puts arrived when their key had been written already.</summary>
     public long OverwritingPutCount { get; private set; }
+
+    public Action<MemberEffects> StartDriver(MemberProcess process, RecoveredState recovered) =>
+        new MemberBackendConnection(this, process, recovered).Execute;
 
     /// <summary>
     /// Lets something reach etcd, and its answer come back. One of both may be lost, or there is no majority: then it
@@ -111,84 +114,73 @@ internal sealed class SimulatedEtcd
         _putHistory.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
     }
 
-    /// <summary>The way of one member's process to etcd, as <see cref="EtcdBackend"/> is in production.</summary>
-    private sealed class MemberBackendConnection : Simulation.ISimulatedLogBackend
+    /// <summary>The way of one member's process to etcd, as <see cref="EtcdDriver"/> is in production.</summary>
+    private sealed class MemberBackendConnection
     {
-        private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMilliseconds(50); // The shortest time-out of an election is 80 ms here.
+        private static readonly TimeSpan HealthCheckInterval = TimeSpan.FromMilliseconds(100);
 
         private readonly SimulatedEtcd _etcd;
         private readonly MemberProcess _memberProcess;
-        private readonly EtcdLeaderAdapter _leaderAdapter;
+        private readonly EtcdSequencer _sequencer;
         private readonly HashSet<Handshake> _peerHandshakesDeliveredToMember = [];
         private long _lastWatchedRevision;
+        private LogBackendHealth? _reportedHealth;
 
         public MemberBackendConnection(SimulatedEtcd etcd, MemberProcess process, RecoveredState recovered)
         {
             (_etcd, _memberProcess) = (etcd, process);
-            _leaderAdapter = new EtcdLeaderAdapter(process.MemberIdWithGeneration, recovered);
-            _lastWatchedRevision = _leaderAdapter.LastBatchRevision - 1;
-            process.PostInput(
-                new HandshakeReceivedInput(
-                    process.CreateOutgoingHandshake(BootstrapMachine.ExternalBackendMemberId) with
-                    {
-                        From = BootstrapMachine.ExternalBackendMemberId,
-                        MaxFeatureLevel = int.MaxValue,
-                    }
-                )
-            );
+            _sequencer = new EtcdSequencer(process.MemberIdWithGeneration, recovered);
+            _lastWatchedRevision = _sequencer.LastBatchRevision - 1;
             _etcd.SimulateRequestWithRetries(process, RegisterMember);
         }
 
-        public void SendToLeader(PeerMessage message)
+        public void Execute(MemberEffects effects)
         {
-            _leaderAdapter.ReceiveFromMember(message);
-            DeliverAdapterOutboxToMember();
+            effects.BackendRequests.ForEach(_sequencer.HandleRequest);
             WriteNextBatch();
-            if (message is MemberStatus status)
+            if (_sequencer.LocalStatus is { } status)
             {
                 _etcd._memberStatuses[_memberProcess.MemberIdWithGeneration] = status;
             }
 
-            if (_leaderAdapter.DequeuePendingReadIds() is { Count: > 0 } reads)
+            if (_sequencer.DequeuePendingReadIds() is { Count: > 0 } reads)
             {
-                var missingRanges = _leaderAdapter.GetMissingLogRanges();
+                var missingRanges = _sequencer.GetMissingLogRanges();
                 _etcd.SimulateRequestWithRetries(_memberProcess, () =>
                 {
                     var found = _etcd.ReadRanges(missingRanges);
                     return () =>
                     {
-                        _leaderAdapter.ConfirmReads(found, reads);
-                        DeliverAdapterOutboxToMember();
+                        _sequencer.ConfirmReads(found, reads);
+                        PostInputsToMember();
                     };
                 });
             }
         }
 
-        public void OnSnapshotSaved(Raft.LogIndex index) => _leaderAdapter.OnSnapshotSaved(index);
-
         /// <summary>What its snapshot ends with must stay, and must still be there.</summary>
         private Action RegisterMember()
         {
-            _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = _leaderAdapter.LastBatchRevision;
+            _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = _sequencer.LastBatchRevision;
             _etcd._clusterTimeMs =
                 _etcd._clusterTimeMs > 0
                     ? _etcd._clusterTimeMs
                     : _memberProcess.Host.Clock.GetWallClockMs(_etcd._world.EventQueue.Now);
             if (
-                !_leaderAdapter.MatchesLastBatch(
-                    _etcd._putHistory.Find(put => put.CreateRevision >= _leaderAdapter.LastBatchRevision)
+                !_sequencer.MatchesLastBatch(
+                    _etcd._putHistory.Find(put => put.CreateRevision >= _sequencer.LastBatchRevision)
                 )
             )
             {
                 throw new InvariantViolationException(
                     "EtcdLogIntegrity",
-                    $"M{_memberProcess.MemberId} does not find what it had last, at revision {_leaderAdapter.LastBatchRevision}"
+                    $"M{_memberProcess.MemberId} does not find what it had last, at revision {_sequencer.LastBatchRevision}"
                 );
             }
 
             return () =>
             {
-                RunHeartbeatLoop();
+                ReportHealth();
                 PollWatch();
                 RenewLeaseAndSyncClusterState();
             };
@@ -204,9 +196,9 @@ internal sealed class SimulatedEtcd
                 ._putHistory.Skip(_etcd._putHistory.FindLastIndex(put => put.ModRevision <= _lastWatchedRevision) + 1)
                 .Take(maxEvents)
                 .ToList();
-            _leaderAdapter.AppendBatches(events, _memberProcess.LocalMonotonicNow);
+            _sequencer.AppendBatches(events, _memberProcess.LocalMonotonicNow);
             _lastWatchedRevision = events.LastOrDefault()?.ModRevision ?? _lastWatchedRevision;
-            DeliverAdapterOutboxToMember();
+            PostInputsToMember();
             WriteNextBatch();
             _memberProcess.ScheduleAction(
                 _etcd._random.NextInRange(
@@ -219,7 +211,7 @@ internal sealed class SimulatedEtcd
 
         private void WriteNextBatch()
         {
-            if (_leaderAdapter.DequeueBatchToPut(_memberProcess.LocalMonotonicNow) is not var (name, value))
+            if (_sequencer.DequeueBatchToPut(_memberProcess.LocalMonotonicNow) is not var (name, value))
             {
                 return;
             }
@@ -238,18 +230,24 @@ internal sealed class SimulatedEtcd
                 _etcd.Put(name, value);
                 return () =>
                 {
-                    _leaderAdapter.OnBatchStored();
+                    _sequencer.OnBatchStored();
                     WriteNextBatch();
                 };
             });
         }
 
-        private void RunHeartbeatLoop() => _etcd.SimulateRequestWithRetries(_memberProcess, () => () =>
-                {
-                    _leaderAdapter.QueueHeartbeatToMember();
-                    DeliverAdapterOutboxToMember();
-                    _memberProcess.ScheduleAction(HeartbeatInterval, RunHeartbeatLoop);
-                });
+        private void ReportHealth()
+        {
+            var outage = _etcd._world.EventQueue.Now < _etcd._unavailableUntil ? "etcd has no quorum." : null;
+            var health = new LogBackendHealth(outage, CommandRejection: outage, ReadRejection: outage);
+            if (health != _reportedHealth)
+            {
+                _reportedHealth = health;
+                _memberProcess.PostInput(new EtcdInput.HealthChanged(health));
+            }
+
+            _memberProcess.ScheduleAction(HealthCheckInterval, ReportHealth);
+        }
 
         /// <summary>
         /// Whoever holds the lease makes the age; and members hear of each other, and tell what may go.
@@ -266,12 +264,12 @@ internal sealed class SimulatedEtcd
                 var (clusterTimeMs, requestedAt) = (_etcd._clusterTimeMs, _memberProcess.LocalMonotonicNow);
                 _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = Math.Max(
                     _etcd._snapshotRevisionByMember[_memberProcess.MemberId],
-                    _leaderAdapter.SnapshotRevision
+                    _sequencer.SnapshotRevision
                 );
                 _etcd.TrimKeysCoveredBySnapshots();
                 return () =>
                 {
-                    _leaderAdapter.ClusterClock.RecordObservedClusterTime(
+                    _sequencer.ClusterClock.RecordObservedClusterTime(
                         clusterTimeMs,
                         requestedAt,
                         _memberProcess.LocalMonotonicNow
@@ -279,11 +277,11 @@ internal sealed class SimulatedEtcd
                     if (
                         holdsLease
                         && _etcd._clusterTimeMs == clusterTimeMs
-                        && _leaderAdapter.ClusterClock.EstimateClusterTimeMs(_memberProcess.LocalMonotonicNow)
+                        && _sequencer.ClusterClock.EstimateClusterTimeMs(_memberProcess.LocalMonotonicNow)
                             is { } estimateMs
                     )
                     {
-                        _leaderAdapter.ClusterClock.RecordObservedClusterTime(
+                        _sequencer.ClusterClock.RecordObservedClusterTime(
                             _etcd._clusterTimeMs = estimateMs,
                             _memberProcess.LocalMonotonicNow,
                             _memberProcess.LocalMonotonicNow
@@ -318,12 +316,10 @@ internal sealed class SimulatedEtcd
                 };
             });
 
-        private void DeliverAdapterOutboxToMember()
+        private void PostInputsToMember()
         {
-            _leaderAdapter.MessagesToMember.ForEach(message =>
-                _memberProcess.PostInput(new PeerMessageInput(BootstrapMachine.ExternalBackendMemberId, message))
-            );
-            _leaderAdapter.MessagesToMember.Clear();
+            _sequencer.InputsForMember.ForEach(_memberProcess.PostInput);
+            _sequencer.InputsForMember.Clear();
         }
     }
 }

@@ -38,6 +38,18 @@ public sealed class InjectedBugTests
     }
 
     [Fact]
+    public void A_seed_with_insufficient_coverage_does_not_count_as_a_detection()
+    {
+        var coverageFailure = FormatFailure(1, SimulationResult.CoverageCheckerName);
+
+        Assert.Null(InjectedBugsCommand.FindFirstDetection(coverageFailure));
+        Assert.Equal(2UL, InjectedBugsCommand.FindFirstDetection(coverageFailure + FormatFailure(2, "Other"))?.Seed);
+
+        static string FormatFailure(int seed, string invariant) =>
+            $"FAILED seed {seed} at 60 s: {new InvariantViolationException(invariant, "details").Message}\n";
+    }
+
+    [Fact]
     public void Each_injected_bug_has_exactly_one_patch()
     {
         var files = Directory

@@ -1,4 +1,5 @@
 using Ordo.Primitives;
+using Ordo.Replication;
 
 namespace Ordo.Simulation.Tests.Lab;
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Ordo.Primitives;
 using Ordo.Raft;
+using Ordo.Replication;
 using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Lab;
@@ -71,7 +72,7 @@ public sealed class LabTourTests
             if (attempt.Command is NextIdsCommand { Name: "orders", IdempotencyKey: "5-4" })
             {
                 responses.Add(
-                    $"{attempt.TargetHost.MemberId}: {(outcome == AttemptOutcome.Completed ? $"{result.FirstIdOrOffset}, again: {result.IsReplayed}" : outcome)}"
+                    $"{attempt.TargetHost.MemberId}: {(outcome == AttemptOutcome.Completed ? $"{result.Ids.FirstId}, again: {result.IsReplayed}" : outcome)}"
                 );
             }
         };

@@ -12,7 +12,7 @@ public sealed class WorkloadTests
     [Fact]
     public void Simulated_clusters_apply_every_kind_of_command_between_restarts_and_restores()
     {
-        var missing = Enum.GetValues<CommandKind>().ToHashSet();
+        var missing = CounterModule.Modules.Commands.ToHashSet();
         var counters = new SimulationCounters();
         for (ulong seed = 1; seed <= 10 && !IsComplete(); seed++)
         {
@@ -28,7 +28,7 @@ public sealed class WorkloadTests
 
         Assert.True(
             missing.Count == 0,
-            $"Never applied with success: {string.Join(", ", missing)}. Add it to {nameof(CommandGenerator)}."
+            $"Kinds that were never applied with success: {string.Join(", ", missing.Select(command => command.Kind))}. Add it to {nameof(CommandGenerator)}."
         );
         Assert.True(IsComplete(), "No member restarted from a snapshot, or no request met a fence.");
 
@@ -38,22 +38,22 @@ public sealed class WorkloadTests
         {
             if (execution.Result.Status == CommandStatus.Ok)
             {
-                missing.Remove(execution.Envelope.Command.Kind);
+                missing.Remove(execution.Envelope.Command.GetDefinition());
             }
         }
     }
 
     [Fact]
-    public void Every_public_method_of_a_table_is_among_the_simulated_reads()
+    public void Every_public_method_of_a_view_is_among_the_simulated_reads()
     {
-        var methods = typeof(OrdoState)
-            .GetProperties()
-            .Select(property => property.PropertyType)
-            .Where(type => type.IsAssignableTo(typeof(IStateMachineModule)))
+        var methods = typeof(IStateView)
+            .Assembly.GetExportedTypes()
+            .Where(type => type.IsInterface && type.Name.EndsWith("View", StringComparison.Ordinal))
             .SelectMany(type =>
                 type.GetMethods(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly)
             )
             .Where(method => !method.IsSpecialName)
+            .Where(method => method.Name is not (nameof(IStateView.GetView) or nameof(IStateView.CreateSnapshot)))
             .Select(method => $"{method.DeclaringType!.Name}.{method.Name}")
             .ToList();
 
@@ -84,8 +84,8 @@ public sealed class WorkloadTests
         const long topicBytes = 300;
         Command? command = state switch
         {
-            { ClusterFeatureLevel.Current: < FeatureLevel.MaxSupported } => new RaiseFeatureLevelCommand(
-                FeatureLevel.MaxSupported
+            { ClusterFeatureLevel: < CounterModule.RequiredFeatureLevel } => new RaiseFeatureLevelCommand(
+                CounterModule.RequiredFeatureLevel
             ),
             { Quotas.CurrentQuotas.MaxTotalTopicBytes: > topicBytes } => new SetQuotasCommand(
                 Quotas.Default with
@@ -103,7 +103,7 @@ public sealed class WorkloadTests
         var random = new SeededRandom(seed);
         var uniquenessChecker = new NumberUniquenessChecker();
         var generator = new CommandGenerator(random, uniquenessChecker);
-        var state = new OrdoState();
+        var state = new OrdoState(CounterModule.Modules);
         for (var cluster = 0; cluster < 4; cluster++)
         {
             var snapshots = new SnapshotEquivalenceChecker(

@@ -46,7 +46,6 @@ internal static class RegisterMemoryBench
     {
         var before = GC.GetTotalMemory(forceFullCollection: true);
         var (state, writer, number) = (new OrdoState(), new ByteWriter(), 0UL);
-        Apply(new RaiseFeatureLevelCommand(FeatureLevel.MaxSupported));
         Apply(new CreateRegisterCommand("printed", "INV-{yyyy}-{id:00000}", new PeriodRule(PeriodKind.Year)));
         var startedAt = Stopwatch.GetTimestamp();
         for (var id = 0; id < NumbersToIssue; id++)

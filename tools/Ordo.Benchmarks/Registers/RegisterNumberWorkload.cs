@@ -1,4 +1,3 @@
-using Ordo.Cli.Api;
 using Ordo.Cli.Bench;
 using Ordo.Client;
 
@@ -18,7 +17,6 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
     [
         .. members.Select(member => new OrdoClient(new OrdoClientOptions { Endpoints = { member.ApiAddress.Url } })),
     ];
-    private readonly ApiClient _apiClient = new([.. members.Select(member => member.ApiAddress)]);
     private ISequence[] _sequencesByMember = [];
     private int _runCount;
 
@@ -31,12 +29,7 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
     {
         if (_runCount > 0)
         {
-            _apiClient.Send(
-                new ApiRequest("POST", $"/v1/sequences/{_sequencesByMember[0].Name}/archive")
-                {
-                    Body = $"{{\"position\":{long.MaxValue}}}",
-                }
-            );
+            _sequencesByMember[0].ArchiveAsync(position: long.MaxValue).GetAwaiter().GetResult();
         }
 
         _runCount++;

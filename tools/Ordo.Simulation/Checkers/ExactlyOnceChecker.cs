@@ -154,7 +154,7 @@ internal sealed class ExactlyOnceChecker
         in CommandResult response,
         string description
     ) =>
-        original.Result with { IsReplayed = false } == response with { IsReplayed = false }
+        original.Result with { Replay = ReplaySource.None } == response with { Replay = ReplaySource.None }
             ? original
             : throw CreateViolation($"{description} was answered {response}, but it got {original.Result}");
 
@@ -193,8 +193,8 @@ internal sealed class ExactlyOnceChecker
                     CommandStatus.SessionNotFound
                     or CommandStatus.SessionWindowExceeded
                     or CommandStatus.ResponseDiscarded
-                    or CommandStatus.MessageQuotaExceeded
                 )
+            && !execution.Result.ExceedsMessageQuota
             && !_executionsBySessionRequest.TryAdd((request.SessionId, request.RequestNumber), execution)
         )
         {

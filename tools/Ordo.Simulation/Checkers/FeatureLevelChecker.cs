@@ -10,9 +10,6 @@ internal sealed class FeatureLevelChecker
 {
     private readonly Dictionary<MemberId, int> _supportedLevelByMember = [];
 
-    /// <summary>The level by now.</summary>
-    public int CurrentLevel { get; private set; } = FeatureLevel.Initial;
-
     /// <summary>The program on a member knows the levels up to this one.</summary>
     public void SetMemberSupportedLevel(MemberId member, int level) => _supportedLevelByMember[member] = level;
 
@@ -26,9 +23,8 @@ internal sealed class FeatureLevelChecker
     }
 
     /// <summary>The level rises, unless it is there already, and these members must know it.</summary>
-    public void OnLevelRaised(int targetLevel, ulong position, IReadOnlyList<MemberId> members)
+    private void OnLevelRaised(int targetLevel, ulong position, IReadOnlyList<MemberId> members)
     {
-        CurrentLevel = Math.Max(CurrentLevel, targetLevel);
         foreach (
             var (member, level) in _supportedLevelByMember.Where(supported =>
                 members.Any(member => member.Value == supported.Key.Value)

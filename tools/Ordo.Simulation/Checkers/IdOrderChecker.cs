@@ -18,7 +18,12 @@ internal sealed class IdOrderChecker
         switch (execution.Envelope.Command)
         {
             case CreateSequenceCommand create
-                when execution.Result is { Status: CommandStatus.Ok, AlreadyExisted: false, IsReplayed: false }:
+                when execution.Result
+                    is {
+                        Status: CommandStatus.Ok,
+                        Payload: SequenceSettings { AlreadyExisted: false },
+                        IsReplayed: false
+                    }:
                 _lastIdAndStepBySequence[create.Name] = (create.StartId - create.Step, create.Step);
                 break;
             case RemoveSequenceCommand remove
@@ -35,14 +40,14 @@ internal sealed class IdOrderChecker
     public CommandExecution CheckResponse(string name, in CommandResult result)
     {
         if (
-            !_executionsByFirstId.TryGetValue((name, result.FirstIdOrOffset), out var execution)
-            || execution.Result.LastIdOrOffset != result.LastIdOrOffset
-            || execution.Result.SequenceStep != result.SequenceStep
+            !_executionsByFirstId.TryGetValue((name, result.Ids.FirstId), out var execution)
+            || execution.Result.Ids.LastId != result.Ids.LastId
+            || execution.Result.Ids.Step != result.Ids.Step
         )
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"a client was told {result.FirstIdOrOffset}..{result.LastIdOrOffset} of {name}, which were never given"
+                $"a client was told {result.Ids.FirstId}..{result.Ids.LastId} of {name}, which were never given"
             );
         }
 
@@ -50,7 +55,7 @@ internal sealed class IdOrderChecker
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"two clients were told {result.FirstIdOrOffset}..{result.LastIdOrOffset} of {name}"
+                $"two clients were told {result.Ids.FirstId}..{result.Ids.LastId} of {name}"
             );
         }
 
@@ -62,18 +67,18 @@ internal sealed class IdOrderChecker
         var result = execution.Result;
         var (last, step) = _lastIdAndStepBySequence.GetValueOrDefault(next.Name, (0, 1)); // An unknown sequence is created by its first id.
         if (
-            result.FirstIdOrOffset != last + step
-            || result.SequenceStep != step
-            || result.LastIdOrOffset != last + (next.Count * step)
+            result.Ids.FirstId != last + step
+            || result.Ids.Step != step
+            || result.Ids.LastId != last + (next.Count * step)
         )
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"{next.Name} gave {result.FirstIdOrOffset}..{result.LastIdOrOffset} at position {execution.Position}, {last} was the last id before"
+                $"{next.Name} gave {result.Ids.FirstId}..{result.Ids.LastId} at position {execution.Position}, {last} was the last id before"
             );
         }
 
-        _lastIdAndStepBySequence[next.Name] = (result.LastIdOrOffset, step);
-        _executionsByFirstId[(next.Name, result.FirstIdOrOffset)] = execution;
+        _lastIdAndStepBySequence[next.Name] = (result.Ids.LastId, step);
+        _executionsByFirstId[(next.Name, result.Ids.FirstId)] = execution;
     }
 }

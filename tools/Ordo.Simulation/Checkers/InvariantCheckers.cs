@@ -16,6 +16,7 @@ internal sealed class InvariantCheckers
 
     private readonly Func<OrdoState> _createInitialState;
     private readonly OrdoState _referenceState;
+    private readonly List<StateEvent> _referenceEvents = [];
     private readonly bool _membersStoreLogOnDisk;
     private Action<CommandExecution>? _onCommandApplied;
 
@@ -29,7 +30,7 @@ internal sealed class InvariantCheckers
         RestoredClusterInitialState? restored = null
     )
     {
-        _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState();
+        _createInitialState = () => restored?.Backup.LoadState() ?? new OrdoState(CounterModule.Modules);
         _referenceState = _createInitialState();
         StateConsistencyChecker = new StateConsistencyChecker(_referenceState.Position);
         _membersStoreLogOnDisk = usesLocalLog;
@@ -93,6 +94,9 @@ internal sealed class InvariantCheckers
     /// <summary>How many commands were executed.</summary>
     public ulong ReferenceStatePosition => _referenceState.Position;
 
+    /// <summary>Creates the checker for the events of one process.</summary>
+    public EventOrderChecker CreateEventOrderChecker(MemberId member) => new(member, _referenceEvents);
+
     /// <summary>Adds the checkers for generated commands. Call it before the first entry is applied.</summary>
     public void EnableGeneratedCommandChecks(
         NumberUniquenessChecker numbers,
@@ -125,11 +129,6 @@ internal sealed class InvariantCheckers
 
         if (entry.Kind == EntryKind.ConfigurationChange)
         {
-            FeatureLevelChecker.OnLevelRaised(
-                FeatureLevel.MembershipChanges,
-                _referenceState.Position + 1,
-                Membership.Read(entry.Command.Span).AllMembers
-            );
             _referenceState.ApplyClusterConfiguration(entry.Command.Span);
             SnapshotEquivalenceChecker?.OnClusterConfigurationApplied(entry.Command.Span);
             StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
@@ -147,7 +146,7 @@ internal sealed class InvariantCheckers
 
     private void ApplyCommandAndRunCheckers(in RaftEntry entry, Instant now)
     {
-        var applied = _referenceState.Apply(entry.Command.Span);
+        var applied = _referenceState.Apply(entry.Command.Span, _referenceEvents);
         if (applied.Outcome != ApplyOutcome.Applied)
         {
             return;
@@ -155,7 +154,7 @@ internal sealed class InvariantCheckers
 
         StateConsistencyChecker.AddReferenceHash(_referenceState.Hash);
         ClusterTimeChecker.OnCommandApplied(now, _referenceState.ClusterTimeMs);
-        CommandCodec.TryRead(entry.Command.Span, out var envelope);
+        CommandCodec.TryRead(entry.Command.Span, out var envelope, CounterModule.Modules);
         var execution = new CommandExecution(_referenceState.Position, envelope!, applied.Result);
         SnapshotEquivalenceChecker?.OnCommandApplied(entry.Command.Span, execution, _referenceState.Hash);
         _onCommandApplied?.Invoke(execution);

@@ -25,14 +25,14 @@ internal sealed class NumberUniquenessChecker
         _lastIssuedBySequencePeriod.GetValueOrDefault(new SequencePeriodKey(name, date)).Last;
 
     /// <summary>Whether a last number was stated for every sequence in use that the backup does not know.</summary>
-    public bool CoversSequencesCreatedAfterBackup(OrdoState state) =>
+    public bool CoversSequencesCreatedAfterBackup(IStateView state) =>
         _lastIssuedBySequencePeriod
             .Keys.Where(counter => !_sequenceNamesInBackup.Contains(counter.Name))
             .GroupBy(counter => counter.Name)
             .All(counters => counters.Any(counter => StateCoversLastIssuedNumber(state, counter)));
 
     /// <summary>Whether the last number was stated for every period in use that the backup does not know.</summary>
-    public bool CoversPeriodsCreatedAfterBackup(OrdoState state, string name) =>
+    public bool CoversPeriodsCreatedAfterBackup(IStateView state, string name) =>
         _lastIssuedBySequencePeriod
             .Keys.Where(counter => counter.Name == name && !_periodsInBackup.Contains(counter))
             .All(counter => StateCoversLastIssuedNumber(state, counter));
@@ -63,7 +63,7 @@ internal sealed class NumberUniquenessChecker
     }
 
     /// <summary>The cluster is lost, and the next one is restored from this backup.</summary>
-    public void OnRestore(OrdoState backup)
+    public void OnRestore(IStateView backup)
     {
         _closedPeriods.Clear();
         _periodsInBackup.Clear();
@@ -103,7 +103,7 @@ internal sealed class NumberUniquenessChecker
     private static bool IsPermanentSequence(string name) =>
         name.StartsWith(CommandGenerator.PermanentNamePrefix, StringComparison.Ordinal);
 
-    private bool StateCoversLastIssuedNumber(OrdoState state, SequencePeriodKey counter)
+    private bool StateCoversLastIssuedNumber(IStateView state, SequencePeriodKey counter)
     {
         var last = _lastIssuedBySequencePeriod[counter].Last;
         return state.Registers.DescribeRegister(counter.Name) is { } register
@@ -116,9 +116,8 @@ internal sealed class NumberUniquenessChecker
     private void OnNumbersIssued(SequencePeriodKey counter, CommandExecution execution)
     {
         var result = execution.Result;
-        var number =
-            $"{result.NumberTemplate?.Format(result.FirstIdOrOffset) ?? $"{result.FirstIdOrOffset}"} of {counter.Name}";
-        if (_lastIssuedBySequencePeriod.TryGetValue(counter, out var earlier) && result.FirstIdOrOffset <= earlier.Last)
+        var number = $"{result.Ids.Template?.Format(result.Ids.FirstId) ?? $"{result.Ids.FirstId}"} of {counter.Name}";
+        if (_lastIssuedBySequencePeriod.TryGetValue(counter, out var earlier) && result.Ids.FirstId <= earlier.Last)
         {
             throw new InvariantViolationException(
                 nameof(NumberUniquenessChecker),
@@ -134,7 +133,7 @@ internal sealed class NumberUniquenessChecker
             );
         }
 
-        _lastIssuedBySequencePeriod[counter] = (result.LastIdOrOffset, execution.Position);
+        _lastIssuedBySequencePeriod[counter] = (result.Ids.LastId, execution.Position);
     }
 
     /// <summary>A plain sequence, or one daily period of a register.</summary>

@@ -20,11 +20,11 @@ internal sealed class RegisterNumberChecker
         switch (execution.Envelope.Command)
         {
             case IssueNumbersCommand when result is { Status: CommandStatus.Ok, IsReplayed: true }:
-                for (var id = result.FirstIdOrOffset; id <= result.LastIdOrOffset; id++)
+                for (var id = result.Ids.FirstId; id <= result.Ids.LastId; id++)
                 {
-                    if (_isVoidByIssuedNumber.GetValueOrDefault(result.NumberTemplate!.Format(id)))
+                    if (_isVoidByIssuedNumber.GetValueOrDefault(result.Ids.Template!.Format(id)))
                     {
-                        throw CreateViolation($"{result.NumberTemplate.Format(id)} is void and was given again");
+                        throw CreateViolation($"{result.Ids.Template!.Format(id)} is void and was given again");
                     }
                 }
 
@@ -33,7 +33,8 @@ internal sealed class RegisterNumberChecker
                 OnNumbersIssued(issue, result, execution.Position);
                 break;
             case VoidNumberCommand when result.Status == CommandStatus.Ok:
-                var number = result.NumberTemplate!.Format(result.FirstIdOrOffset);
+                var voided = result.GetPayload<VoidedNumber>();
+                var number = voided.Template.Format(voided.Id);
                 if (!_isVoidByIssuedNumber.TryGetValue(number, out var isVoid) || isVoid)
                 {
                     throw CreateViolation(
@@ -85,28 +86,28 @@ internal sealed class RegisterNumberChecker
 
     private void OnNumbersIssued(IssueNumbersCommand issue, in CommandResult result, ulong position)
     {
-        var date = result.NumberTemplate!.DocumentDate;
+        var date = result.Ids.Template!.DocumentDate;
         var (last, lastDate) = _lastNumberByYear.GetValueOrDefault(date.Year);
         if (
             date.Year != issue.DocumentDate.Year
             || date < issue.DocumentDate
             || date < lastDate
-            || result.FirstIdOrOffset != last + 1
-            || result.LastIdOrOffset != last + issue.Count
+            || result.Ids.FirstId != last + 1
+            || result.Ids.LastId != last + issue.Count
             || _closedPeriods.Contains($"{date.Year}")
         )
         {
             throw CreateViolation(
-                $"{issue} got {result.FirstIdOrOffset}..{result.LastIdOrOffset} dated {date:O} at position {position}; {last} of {lastDate:O} was the last number of that year before"
+                $"{issue} got {result.Ids.FirstId}..{result.Ids.LastId} dated {date:O} at position {position}; {last} of {lastDate:O} was the last number of that year before"
             );
         }
 
-        _lastNumberByYear[date.Year] = (result.LastIdOrOffset, date);
-        for (var id = result.FirstIdOrOffset; id <= result.LastIdOrOffset; id++)
+        _lastNumberByYear[date.Year] = (result.Ids.LastId, date);
+        for (var id = result.Ids.FirstId; id <= result.Ids.LastId; id++)
         {
-            if (!_isVoidByIssuedNumber.TryAdd(result.NumberTemplate.Format(id), false))
+            if (!_isVoidByIssuedNumber.TryAdd(result.Ids.Template!.Format(id), false))
             {
-                throw CreateViolation($"{result.NumberTemplate.Format(id)} was given twice");
+                throw CreateViolation($"{result.Ids.Template!.Format(id)} was given twice");
             }
         }
     }

@@ -64,7 +64,7 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
 
     private void ReloadSnapshotAndCompareReads()
     {
-        var loader = new StateSnapshotLoader();
+        var loader = new StateSnapshotLoader(_reloadedState.Modules);
         _reloadedState.CreateSnapshot().VerifyAndWriteInChunks(loader.LoadChunk);
         _reloadedState = loader.VerifyCompleteAndGetState();
 

@@ -17,6 +17,9 @@ internal sealed class TopicOffsetChecker
     private readonly Dictionary<ulong, ulong> _creationPositionsByTopicId = [];
     private readonly Dictionary<string, CommandExecution> _executionsByMessage = [];
 
+    /// <summary>Whether any command about a topic has been applied.</summary>
+    public bool HasSeenTopicCommand { get; private set; }
+
     public static string DecodeMessageText(ReadOnlyMemory<byte> data) => Encoding.ASCII.GetString(data.Span);
 
     /// <summary>The message that got an offset in one life of a topic; null when none did.</summary>
@@ -28,9 +31,14 @@ internal sealed class TopicOffsetChecker
     /// <summary>The log position at which a topic was created, or 0. The IDs themselves have no order.</summary>
     public ulong GetTopicCreationPosition(ulong topicId) => _creationPositionsByTopicId.GetValueOrDefault(topicId);
 
+    /// <summary>The offset that the next message of a topic gets.</summary>
+    public long GetNextOffset(string topic) => (_messagesByTopicName.GetValueOrDefault(topic)?.Count ?? 0) + 1;
+
     /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
     {
+        HasSeenTopicCommand |= execution.Envelope.Command is TopicCommand;
+        CheckExpectedOffset(execution);
         if (execution.Result is not { Status: CommandStatus.Ok, IsReplayed: false })
         {
             return;
@@ -38,7 +46,7 @@ internal sealed class TopicOffsetChecker
 
         switch (execution.Envelope.Command)
         {
-            case SetTopicCommand set when !execution.Result.AlreadyExisted:
+            case SetTopicCommand set when !execution.Result.GetPayload<ConfiguredTopic>().AlreadyExisted:
                 OnTopicCreated(set.TopicName, execution);
                 break;
             case RemoveTopicCommand remove:
@@ -61,16 +69,39 @@ internal sealed class TopicOffsetChecker
         var execution = _executionsByMessage.GetValueOrDefault(DecodeMessageText(publish.Messages[0].Data));
         return
             execution is not null
-            && execution.Result.FirstIdOrOffset == result.FirstIdOrOffset
-            && execution.Result.LastIdOrOffset == result.LastIdOrOffset
+            && execution.Result.Offsets.FirstOffset == result.Offsets.FirstOffset
+            && execution.Result.Offsets.LastOffset == result.Offsets.LastOffset
             ? execution
             : throw CreateViolation(
-                $"a client was told {result.FirstIdOrOffset}..{result.LastIdOrOffset} of {publish.TopicName}, which its messages did not get"
+                $"a client was told {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} of {publish.TopicName}, which its messages did not get"
             );
     }
 
     private static InvariantViolationException CreateViolation(string description) =>
         new(nameof(TopicOffsetChecker), description);
+
+    private void CheckExpectedOffset(CommandExecution execution)
+    {
+        if (execution is not { Envelope.Command: PublishCommand publish, Result: { IsReplayed: false } result })
+        {
+            return;
+        }
+
+        var next = GetNextOffset(publish.TopicName);
+        var isMismatch = (publish.ExpectedOffset ?? next) != next;
+        var isCorrect = result.Status switch
+        {
+            CommandStatus.Ok => !isMismatch,
+            CommandStatus.OffsetMismatch => isMismatch && result.Payload == new NextTopicOffset(next),
+            _ => true,
+        };
+        if (!isCorrect)
+        {
+            throw CreateViolation(
+                $"{publish} got {result} at position {execution.Position}, but the next offset was {next}"
+            );
+        }
+    }
 
     private List<string> OnTopicCreated(string name, CommandExecution execution)
     {
@@ -89,12 +120,12 @@ internal sealed class TopicOffsetChecker
     {
         var result = execution.Result;
         if (
-            result.FirstIdOrOffset != messages.Count + 1
-            || result.LastIdOrOffset != messages.Count + publish.Messages.Count
+            result.Offsets.FirstOffset != messages.Count + 1
+            || result.Offsets.LastOffset != messages.Count + publish.Messages.Count
         )
         {
             throw CreateViolation(
-                $"{publish.TopicName} gave {result.FirstIdOrOffset}..{result.LastIdOrOffset} at position {execution.Position}, {messages.Count} was the last offset before"
+                $"{publish.TopicName} gave {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} at position {execution.Position}, {messages.Count} was the last offset before"
             );
         }
 

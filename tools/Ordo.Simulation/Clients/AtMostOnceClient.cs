@@ -50,7 +50,7 @@ internal sealed class AtMostOnceClient(SimulationWorld world, int number) : Simu
             checkers.LinearizabilityChecker.OnCommandCompleted(
                 attempt.AcknowledgedPositionAtStart,
                 execution.Position,
-                $"{result.FirstIdOrOffset}..{result.LastIdOrOffset} of {command.Name}"
+                $"{result.Ids.FirstId}..{result.Ids.LastId} of {command.Name}"
             );
         }
 

@@ -31,7 +31,7 @@ internal sealed class CommandAttempt(
 
     protected override int RequiredFeatureLevel => command.RequiredFeatureLevel;
 
-    public void OnCompleted(in CommandResult result)
+    public void OnCompleted(in CommandResult result, ulong position)
     {
         var resultCopy = result;
         CompleteAfterNetworkDelay(() => ReportOutcome(AttemptOutcome.Completed, resultCopy));
@@ -59,10 +59,10 @@ internal sealed class CommandAttempt(
         counters.CommandsCompleted += outcome == AttemptOutcome.Completed ? 1 : 0;
         counters.CommandsUnavailable += outcome == AttemptOutcome.Unavailable ? 1 : 0;
         counters.CommandsWithUnknownOutcome += outcome == AttemptOutcome.Unknown ? 1 : 0;
-        counters.TopicQuotaRejections += result.Status == CommandStatus.MessageQuotaExceeded ? 1 : 0;
+        counters.TopicQuotaRejections += result.ExceedsMessageQuota ? 1 : 0;
         counters.ResultsReplayed += result.IsReplayed ? 1 : 0;
         World.Trace.WriteLine(
-            $"#{AttemptId} {command} {sessionRequestId} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.FirstIdOrOffset}..{result.LastIdOrOffset}"
+            $"#{AttemptId} {command} {sessionRequestId} at M{TargetHost.MemberId}: {outcome} {result.Status} {result.Payload}"
         );
         World.Observer.CommandAttemptEnded?.Invoke(this, outcome, result);
         onCompleted(this, outcome, result);

@@ -30,7 +30,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         }
         else if (Random.NextBool(0.05))
         {
-            ReadTopicTable(
+            ReadTopics(
                 topics =>
                 {
                     var description = topics.Find(TopicName);

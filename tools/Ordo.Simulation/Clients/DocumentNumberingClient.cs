@@ -118,7 +118,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
                     execution.Position,
                     $"document {command.IdempotencyKey}"
                 );
-                _issuedNumbers.Add((command, result.NumberTemplate!.Format(result.FirstIdOrOffset)));
+                _issuedNumbers.Add((command, result.Ids.Template!.Format(result.Ids.FirstId)));
             }
 
             ScheduleNextRequest();
@@ -169,7 +169,7 @@ internal sealed class DocumentNumberingClient : SimulatedClient
 
         SendCommand(PickHost(), archive, sessionRequestId: null, (_, outcome, result) =>
         {
-            World.Counters.NumbersArchived += outcome == AttemptOutcome.Completed ? result.LastIdOrOffset : 0;
+            World.Counters.NumbersArchived += (result.Payload as ArchivedNumbers)?.Count ?? 0;
             ScheduleNextRequest();
         });
     }

@@ -67,7 +67,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     private void OnAttemptCompleted(Request request, AttemptOutcome outcome, in CommandResult result)
     {
         request.AttemptsInFlight--;
-        var isQuotaExceeded = result.Status == CommandStatus.MessageQuotaExceeded;
+        var isQuotaExceeded = result.ExceedsMessageQuota;
         request.MayHaveBeenApplied |= outcome != AttemptOutcome.Unavailable && !isQuotaExceeded;
         if (outcome == AttemptOutcome.Completed && !isQuotaExceeded)
         {
@@ -129,8 +129,17 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         );
     }
 
+    /// <summary>About half of the retries expect an offset that is taken. They must still get the stored result.</summary>
+    private Command ExpectTakenOffset(Command command) =>
+        command is PublishCommand publish && _generatedKeyCount % 2 == 0
+            ? publish with
+            {
+                ExpectedOffset = 1,
+            }
+            : command;
+
     private void ResendCompletedRequest(Command command) =>
-        SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
+        SendCommand(PickHost(), ExpectTakenOffset(command), sessionRequestId: null, (_, outcome, result) =>
         {
             if (outcome == AttemptOutcome.Completed)
             {

@@ -41,9 +41,9 @@ internal sealed class RandomCommandClient(SimulationWorld world, int number, Com
             request.Principal
         );
 
-    private void ReadMemberState(Action<OrdoState> read, bool isLocal)
+    private void ReadMemberState(Action<IStateView> read, bool isLocal)
     {
-        Action Run(OrdoState state)
+        Action Run(IStateView state)
         {
             read(state);
             return ScheduleNextRequest;

@@ -15,7 +15,7 @@ internal sealed class SequenceReadAttempt(
 {
     private readonly bool _isDuringLeaderFault = world.FaultScheduler.IsFaultyLeader(target.MemberId);
 
-    public void OnReadReady(OrdoState state)
+    public void OnReadReady(IStateView state)
     {
         var position = state.Position;
         long? last = state.Sequences.TryGet(name, out var info) ? info.LastId : null;

@@ -55,10 +55,10 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             {
                 World.Checkers.LinearizabilityChecker.OnCommandCompleted(
                     attempt.AcknowledgedPositionAtStart,
-                    result.SessionId,
+                    result.GetPayload<OpenedSession>().SessionId,
                     "the opening of a session"
                 );
-                _sessionId = result.SessionId;
+                _sessionId = result.GetPayload<OpenedSession>().SessionId;
                 _lastRequestNumber = 0;
             }
             else if (IsStopping)
@@ -148,7 +148,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         }
 
         request.HasReceivedResult = true;
-        if (result.Status == CommandStatus.MessageQuotaExceeded)
+        if (result.ExceedsMessageQuota)
         {
             return; // It did nothing, and is not kept.
         }
@@ -167,9 +167,18 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
             0 => new SetTopicCommand(ShortLivedTopicName, PickRetention(), IsUpdate: Random.NextBool(0.5)),
             1 => new RemoveTopicCommand(ShortLivedTopicName),
             2 => new SetTopicCommand(RetentionTopicName, PickRetention(), IsUpdate: true),
-            < 7 => GeneratePublishCommand(ShortLivedTopicName),
-            _ => GeneratePublishCommand(),
+            < 7 => ExpectOffsetEveryThirdTime(GeneratePublishCommand(ShortLivedTopicName)),
+            _ => ExpectOffsetEveryThirdTime(GeneratePublishCommand()),
         };
+
+    /// <summary>The offset is correct now, so the command is rejected if another one overtakes it.</summary>
+    private PublishCommand ExpectOffsetEveryThirdTime(PublishCommand publish) =>
+        _lastRequestNumber % 3 == 0
+            ? publish with
+            {
+                ExpectedOffset = World.Checkers.TopicOffsetChecker.GetNextOffset(publish.TopicName),
+            }
+            : publish;
 
     private Command PickCommand()
     {

@@ -42,9 +42,9 @@ internal abstract class SimulatedClient
     /// <summary>Whether no new request is begun any more.</summary>
     protected bool IsStopping => World.EventQueue.Now >= World.ClientsStopAt;
 
-    /// <summary>Whether to publish this time: only once somebody has used a topic, which not all seeds do.</summary>
+    /// <summary>Whether to publish this time. Clients do so only once somebody has used a topic.</summary>
     protected bool ShouldPublishThisTime =>
-        World.Checkers.FeatureLevelChecker.CurrentLevel > FeatureLevel.Initial && Random.NextBool(0.3);
+        World.Checkers.TopicOffsetChecker.HasSeenTopicCommand && Random.NextBool(0.3);
 
     /// <summary>Begins.</summary>
     public void Start() => ScheduleNextRequest();

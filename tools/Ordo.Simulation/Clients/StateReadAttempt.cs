@@ -10,12 +10,12 @@ namespace Ordo.Simulation;
 internal sealed class StateReadAttempt(
     SimulationWorld world,
     SimulatedHost target,
-    Func<OrdoState, Action> read,
+    Func<IStateView, Action> read,
     Action onFailed,
     bool isLocal = true
 ) : RequestAttempt(world, target), IStateReadCallback
 {
-    public void OnReadReady(OrdoState state)
+    public void OnReadReady(IStateView state)
     {
         World.Counters.StateReadsServed++;
         CompleteAfterNetworkDelay(read(state));

@@ -16,7 +16,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
     protected override void SendNextRequest()
     {
         var (from, limit) = (NextReadCursor, (int)Random.NextInRange(1, 40));
-        ReadTopicTable(topics =>
+        ReadTopics(topics =>
         {
             var page = topics.ReadPage(TopicName, from, limit);
             return () => HandlePage(from, page);
@@ -24,7 +24,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
     }
 
     /// <summary>Reads at the member that it follows.</summary>
-    protected void ReadTopicTable(Func<TopicTable, Action> read, bool isLocal = true) =>
+    protected void ReadTopics(Func<ITopicsView, Action> read, bool isLocal = true) =>
         new StateReadAttempt(
             World,
             _currentReadHost ??= PickHost(),

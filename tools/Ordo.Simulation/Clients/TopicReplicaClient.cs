@@ -102,7 +102,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
         });
 
     private void FetchAndRestoreCheckpoint() =>
-        ReadTopicTable(topics =>
+        ReadTopics(topics =>
         {
             var checkpoint = topics.FindCheckpoint(TopicName);
             return () => RestoreFromCheckpoint(checkpoint);

@@ -145,15 +145,10 @@ internal static class CrashFaults
         }
 
         context.SetTargetHost(host);
-        process.TransferLeadership();
-        context.World.EventQueue.ScheduleAfter(context.PickDuration(1, 300), () =>
+        process.BeginShutdown(onShutDown: () =>
         {
-            if (!process.HasEnded && (host.IsDiskHung || process.StopMemberAndDrainLog()))
-            {
-                host.KillProcess();
-                host.StartProcessAfter(context.PickDuration(5, 2000));
-                context.RecordFaultOccurred();
-            }
+            host.StartProcessAfter(context.PickDuration(5, 2000));
+            context.RecordFaultOccurred();
         });
         return FaultContext.NoOpHealAction;
     }

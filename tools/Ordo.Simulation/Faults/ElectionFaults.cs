@@ -137,7 +137,7 @@ internal static class ElectionFaults
     ) => context.World.EventQueue.ScheduleAfter(delay, () =>
         {
             cutLinks.ForEach(link => link.Heal());
-            if (!process.HasEnded && process.Member is { Raft.Role: RaftRole.Leader })
+            if (!process.HasEnded && process.Member is { Role: ConsensusRole.Leader })
             {
                 context.SetTargetHost(process.Host);
                 CrashFaults.CrashHost(process.Host, losePower);

@@ -18,8 +18,8 @@ internal sealed class FaultContext(SimulationWorld world, SeededRandom random, F
     /// <summary>The host of the member that leads in the highest term; null when none does.</summary>
     public SimulatedHost? LeaderHost =>
         World
-            .Hosts.Where(host => host.ProcessWithStartedMember?.Member is { Raft.Role: RaftRole.Leader })
-            .MaxBy(host => host.ProcessWithStartedMember!.Member!.Raft.Term.Value);
+            .Hosts.Where(host => host.ProcessWithStartedMember?.Member is { Role: ConsensusRole.Leader })
+            .MaxBy(host => host.ProcessWithStartedMember!.Member!.LogBackend.Status.Term.Value);
 
     /// <summary>Some host whose member runs.</summary>
     public SimulatedHost? RandomRunningHost =>

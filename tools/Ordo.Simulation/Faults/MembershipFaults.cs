@@ -79,12 +79,12 @@ internal sealed class MembershipFaults(SimulationWorld world)
     /// </summary>
     private static void ReplaceThenRemountOldDisk(FaultContext context, SimulatedHost host)
     {
-        var (oldDisk, directoryId) = (host.Disk, host.Process!.BootstrapMachine.Identity.DirectoryId);
+        var (oldDisk, directoryId) = (host.Disk, host.Process!.Identity.DirectoryId);
         host.KillProcessAndReplaceDisk();
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeaderSupportingMembershipChanges(context) is not { } leader ? null
+                FindLeader(context) is not { } leader ? null
                 : leader.Configuration.FindByDirectoryId(directoryId) is null
                     ? (null, IsRemovedFromAllPeers(context, host, directoryId))
                 : (new MembershipChange.ReplaceMember(host.MemberId.Value), false),
@@ -108,17 +108,14 @@ internal sealed class MembershipFaults(SimulationWorld world)
     private static bool IsRemovedFromAllPeers(FaultContext context, SimulatedHost host, Guid directoryId) =>
         context.World.Hosts.All(other =>
             other == host
-            || (
-                other.Process is { } process
-                && process.BootstrapMachine.Identity.Configuration?.FindByDirectoryId(directoryId) is null
-            )
+            || (other.Process is { } process && process.Identity.Configuration?.FindByDirectoryId(directoryId) is null)
         );
 
     private static void RemoveAndReAdd(FaultContext context, SimulatedHost host) =>
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeaderSupportingMembershipChanges(context) is not { } leader ? null
+                FindLeader(context) is not { } leader ? null
                 : leader.Configuration[host.MemberId.Value] is null ? (null, true)
                 : (new MembershipChange.RemoveMember(host.MemberId.Value), false),
             () => context.World.EventQueue.ScheduleAfter(context.PickDuration(5, 3000), () =>
@@ -149,16 +146,14 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeaderSupportingMembershipChanges(context) is { } leader && host.Process is { } process
+                FindLeader(context) is { } leader && host.Process is { } process
                     ? (
                         null,
                         (
                             host.Disk != disk
                             || !disk.ListFiles().Contains(file)
                             || disk.ReadAllBytes(file)[offset] != corruptByte
-                        )
-                            && leader.Configuration.FindByDirectoryId(process.BootstrapMachine.Identity.DirectoryId)
-                                is { IsVoter: true }
+                        ) && leader.Configuration.FindByDirectoryId(process.Identity.DirectoryId) is { IsVoter: true }
                     )
                     : null,
             () =>
@@ -199,7 +194,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         RequestChangeUntilDone(
             context,
             () =>
-                FindLeaderSupportingMembershipChanges(context) is not { } leader || host.Process is not { } process
+                FindLeader(context) is not { } leader || host.Process is not { } process
                     ? null
                     : GetNextRejoinStep(leader, host, process, asLearner),
             () => context.World.MembershipFaults.ActiveFaultCount--
@@ -216,7 +211,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         {
             null => (new MembershipChange.AddMember(process.CreateOutgoingHandshake(MemberId.None), asLearner), false),
             { IsWaitingToJoin: true } => null,
-            { } entry when entry.DirectoryId != process.BootstrapMachine.Identity.DirectoryId => (
+            { } entry when entry.DirectoryId != process.Identity.DirectoryId => (
                 new MembershipChange.ReplaceMember(host.MemberId.Value),
                 false
             ),
@@ -224,11 +219,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
             { } entry => (null, entry.IsVoter),
         };
 
-    /// <summary>The leader, when its program knows of such changes.</summary>
-    private static Member? FindLeaderSupportingMembershipChanges(FaultContext context) =>
-        context.LeaderHost is { SupportedFeatureLevel: >= FeatureLevel.MembershipChanges } leader
-            ? leader.ProcessWithStartedMember?.Member
-            : null;
+    private static Member? FindLeader(FaultContext context) => context.LeaderHost?.ProcessWithStartedMember?.Member;
 
     /// <summary>
     /// An operator asks the leader for a change, and again until it has come about, whatever happens meanwhile.
@@ -251,7 +242,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
             if (step is { Change: { } change })
             {
-                context.LeaderHost!.ProcessWithStartedMember!.PostInput(
+                context.LeaderHost!.ProcessWithStartedMember!.SubmitRequest(
                     new MembershipChangeInput(new TraceLoggingCallback(context.World, change), change, Principal.System)
                 );
             }
@@ -261,7 +252,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
     private sealed class TraceLoggingCallback(SimulationWorld world, MembershipChange change) : ICommandCallback
     {
-        public void OnCompleted(in CommandResult result) => world.Trace.WriteLine($"OPERATOR {change} is in force");
+        public void OnCompleted(in CommandResult result, ulong position) =>
+            world.Trace.WriteLine($"OPERATOR {change} is in force");
 
         public void OnFailed(in Failure failure) => world.Trace.WriteLine($"OPERATOR {change}: {failure.Reason}");
     }

@@ -93,6 +93,7 @@ internal sealed class LabExperiment
             MemberCount = memberCount,
             BootstrapsByHandshake = false,
             BootstrapsByClusterName = false,
+            WaitsForPeersAtStart = false, // A member appears as soon as it has read its disk.
             SegmentBytes = 64 * 1024,
             SnapshotIntervalBytes = 12_000,
             SnapshotCatchUpEntries = 50,

@@ -30,7 +30,7 @@ internal sealed class CommandGenerator
 
     private readonly SeededRandom _random;
     private readonly NumberUniquenessChecker _uniquenessChecker;
-    private readonly Func<OrdoState, Command>[] _weightedCommandFactories;
+    private readonly Func<IStateView, Command>[] _weightedCommandFactories;
     private readonly List<IssueNumbersCommand> _generatedIssueNumbersCommands = [];
     private readonly List<ulong> _sessionIds = [];
     private readonly List<Principal> _principals = [Principal.Anonymous];
@@ -41,7 +41,7 @@ internal sealed class CommandGenerator
         (_random, _uniquenessChecker) = (random, uniquenessChecker);
 
         // A new kind of command needs one line here. A test fails while a kind is missing.
-        (int Weight, Func<OrdoState, Command> Create)[] commands =
+        (int Weight, Func<IStateView, Command> Create)[] commands =
         [
             (8, _ => new NextIdsCommand(
                 PickPlainSequenceName(),
@@ -57,11 +57,22 @@ internal sealed class CommandGenerator
             (1, GenerateRaiseFeatureLevel),
             (3, _ => GenerateSetAccess()),
             (1, GenerateSetQuotas),
+            (1, _ => new IncrementCounterCommand()),
             (5, _ => new PublishCommand(
                 PickTopicName(),
                 [new MessageContent(PickPayload())],
                 IdempotencyKey: PickOptionalIdempotencyKey()
             )),
+            (2, state =>
+                GenerateCommandNearTopicEnd(state, (name, last) =>
+                    new PublishCommand(
+                        name,
+                        [new MessageContent(PickPayload())],
+                        IdempotencyKey: PickOptionalIdempotencyKey(),
+                        ExpectedOffset: last + 1
+                    )
+                )
+            ),
             (2, _ => new SetTopicCommand(PickTopicName(), PickRetention(), IsUpdate: _random.NextBool(0.7))),
             (1, _ => new RemoveTopicCommand(PickTopicName())),
             (1, _ => new SetConsumerOffsetCommand(
@@ -108,12 +119,9 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>Whether a command is about a sequence or topic of the generator.</summary>
-    public static bool TargetsGeneratedName(Command command)
-    {
-        return CommandPermissions
-                .GetRequiredPermissionAndTarget(command)
-                .Name.StartsWith(GeneratedNamePrefix, StringComparison.Ordinal) && command is not ReleaseFenceCommand;
-    }
+    public static bool TargetsGeneratedName(Command command) =>
+        command.TargetName.StartsWith(GeneratedNamePrefix, StringComparison.Ordinal)
+        && command is not ReleaseFenceCommand;
 
     public static string PickTopicName(SeededRandom random) => $"{GeneratedNamePrefix}topic.{random.Next(2)}";
 
@@ -121,7 +129,7 @@ internal sealed class CommandGenerator
 
     /// <summary>Generates a request.</summary>
     /// <param name="state">A recent state, from which arguments are chosen that are likely to be accepted.</param>
-    public GeneratedRequest GenerateNextRequest(OrdoState state)
+    public GeneratedRequest GenerateNextRequest(IStateView state)
     {
         _generatedRequestCount++;
         var command = PickOneOf(_weightedCommandFactories)(state);
@@ -144,14 +152,14 @@ internal sealed class CommandGenerator
     {
         if (command is OpenSessionCommand && result.Status == CommandStatus.Ok)
         {
-            _sessionIds.Add(result.SessionId);
+            _sessionIds.Add(result.GetPayload<OpenedSession>().SessionId);
         }
     }
 
     private T PickOneOf<T>(params T[] values) => values[_random.Next(values.Length)];
 
     /// <summary>The principal of a user that existed at some time. It may have been revoked since.</summary>
-    private Principal PickClientPrincipal(OrdoState state)
+    private Principal PickClientPrincipal(IStateView state)
     {
         if (state.AccessControl.Users is { Count: > 0 } users)
         {
@@ -163,7 +171,7 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>Changes the quota for tables, but leaves enough for the clients that predict their results.</summary>
-    private SetQuotasCommand GenerateSetQuotas(OrdoState state)
+    private SetQuotasCommand GenerateSetQuotas(IStateView state)
     {
         var tableBytes = _random.NextInRange(
             Quotas.Default.MaxNonTopicStateBytes / 2,
@@ -279,7 +287,7 @@ internal sealed class CommandGenerator
     /// <summary>
     /// Voids the newest number of a period. A period without valid numbers can still change its format.
     /// </summary>
-    private VoidNumberCommand GenerateVoidLastNumberCommand(OrdoState state)
+    private VoidNumberCommand GenerateVoidLastNumberCommand(IStateView state)
     {
         var (name, date) = PickRegisterAndDate();
         var register = state.Registers.DescribeRegister(name);
@@ -287,23 +295,21 @@ internal sealed class CommandGenerator
         return new VoidNumberCommand(name, period?.LastFormattedNumber ?? "1", "generated");
     }
 
-    private Command GenerateRegisterPeriodCommand(OrdoState state, Func<string, string, Command> create)
+    private Command GenerateRegisterPeriodCommand(IStateView state, Func<string, string, Command> create)
     {
         var (name, date) = PickRegisterAndDate();
         return create(name, GetPeriodName(state.Registers.DescribeRegister(name), date));
     }
 
-    private Command GenerateCommandNearTopicEnd(OrdoState state, Func<string, long, Command> create)
+    private Command GenerateCommandNearTopicEnd(IStateView state, Func<string, long, Command> create)
     {
         var name = PickTopicName();
         return create(name, Math.Max(1, (state.Topics.Find(name)?.LastOffset ?? 0) - _random.Next(2)));
     }
 
     /// <summary>Only a member may raise the level further, because it knows which levels the others support.</summary>
-    private static Command GenerateRaiseFeatureLevel(OrdoState state) =>
-        state.ClusterFeatureLevel.Current > FeatureLevel.Initial
-            ? new RaiseFeatureLevelCommand(state.ClusterFeatureLevel.Current)
-            : new OpenSessionCommand();
+    private static Command GenerateRaiseFeatureLevel(IStateView state) =>
+        new RaiseFeatureLevelCommand(state.ClusterFeatureLevel);
 
     private SetAccessCommand GenerateSetAccess()
     {
@@ -345,7 +351,7 @@ internal sealed class CommandGenerator
         return new ReleaseFenceCommand(name, LastUsedId: last) { IsSequenceNeverUsed = last == 0 };
     }
 
-    private ReleaseFenceCommand GeneratePeriodRestoreFenceRelease(OrdoState state)
+    private ReleaseFenceCommand GeneratePeriodRestoreFenceRelease(IStateView state)
     {
         var (name, date) = PickRegisterAndDate();
         var register = state.Registers.DescribeRegister(name);
@@ -359,7 +365,7 @@ internal sealed class CommandGenerator
         };
     }
 
-    private ReleaseFenceCommand GenerateBulkRestoreFenceRelease(OrdoState state)
+    private ReleaseFenceCommand GenerateBulkRestoreFenceRelease(IStateView state)
     {
         var register = PickRegisterName();
         return _random.Next(4) switch

@@ -9,7 +9,7 @@ internal sealed class InMemoryBackup
 {
     private readonly byte[] _bytes;
 
-    public InMemoryBackup(OrdoState state)
+    public InMemoryBackup(IStateView state)
     {
         var writer = new ByteWriter();
         BackupFile.Write(Guid.Empty, state.CreateSnapshot(), writer.WriteBytes);
@@ -20,6 +20,6 @@ internal sealed class InMemoryBackup
     public OrdoState LoadState()
     {
         using var file = new MemoryStream(_bytes);
-        return BackupFile.Read(file).State;
+        return BackupFile.Read(file, CounterModule.Modules).State;
     }
 }

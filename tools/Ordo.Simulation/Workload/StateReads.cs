@@ -9,60 +9,63 @@ namespace Ordo.Simulation;
 /// <param name="Run">
 /// Reads with random arguments, and returns the result as text. Equal states give equal texts.
 /// </param>
-internal sealed record StateReadOperation(string Name, Func<OrdoState, SeededRandom, string> Run);
+internal sealed record StateReadOperation(string Name, Func<IStateView, SeededRandom, string> Run);
 
 /// <summary>Every way of reading the state, aimed at the names of the <see cref="CommandGenerator"/>.</summary>
 internal static class StateReads
 {
     private const int MaxListedNames = 100;
 
-    /// <summary>A new read needs one entry here. A test fails while a public method of a table is missing.</summary>
+    /// <summary>A new read needs one entry here. A test fails while a public method of a view is missing.</summary>
     public static IReadOnlyList<StateReadOperation> All { get; } =
     [
-        new("SequenceTable.List", (state, _) =>
+        new("ISequencesView.List", (state, _) =>
             JoinWithCommas(state.Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames))
         ),
-        new("SequenceTable.ListActiveRestoreFences", (state, _) =>
+        new("ISequencesView.ListActiveRestoreFences", (state, _) =>
             JoinWithCommas(state.Sequences.ListActiveRestoreFences())
         ),
-        new("SequenceTable.TryGet", (state, random) =>
+        new("ISequencesView.TryGet", (state, random) =>
             $"{state.Sequences.TryGet(PickSequenceName(state, random), out var info)} {info}"
         ),
-        new("SequenceTable.TryGetIdempotencyKeyInfo", (state, random) =>
+        new("ISequencesView.TryGetIdempotencyKeyInfo", (state, random) =>
             $"{state.Sequences.TryGetIdempotencyKeyInfo(PickSequenceName(state, random), PickIdempotencyKey(random), state.ClusterTimeMs, out var key)} {key}"
         ),
-        new("RegisterTable.DescribeRegister", DescribeRegisterAsText),
-        new("RegisterTable.ReadPage", ReadRegisterPageAsText),
-        new("TopicTable.List", (state, _) => JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))),
-        new("TopicTable.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
-        new("TopicTable.BindCursorToTopicId", (state, random) =>
+        new("IRegistersView.DescribeRegister", DescribeRegisterAsText),
+        new("IRegistersView.ReadPage", ReadRegisterPageAsText),
+        new("ITopicsView.List", (state, _) =>
+            JoinWithCommas(state.Topics.List("", MaxListedNames).Select(FormatTopic))
+        ),
+        new("ITopicsView.Find", (state, random) => FormatTopic(state.Topics.Find(PickTopicName(random)))),
+        new("ITopicsView.BindCursorToTopicId", (state, random) =>
             $"{state.Topics.BindCursorToTopicId(PickTopicName(random), new TopicCursor(0, 1))}"
         ),
-        new("TopicTable.ReadPage", ReadTopicPageAsText),
-        new("TopicTable.FindCheckpoint", FindCheckpointAsText),
-        new("SessionTable.PrecheckRequest", (state, random) =>
+        new("ITopicsView.ReadPage", ReadTopicPageAsText),
+        new("ITopicsView.FindCheckpoint", FindCheckpointAsText),
+        new("ISessionsView.PrecheckRequest", (state, random) =>
             $"{state.Sessions.PrecheckRequest(PickSessionRequestId(state, random))}"
         ),
-        new("OrdoState.TryFindStoredResult", FindStoredResultAsText),
-        new("AccessTable.Users", (state, _) =>
+        new("IStateView.TryFindStoredResult", FindStoredResultAsText),
+        new("IAccessView.Users", (state, _) =>
             JoinWithCommas(
                 state.AccessControl.Users.Select(user =>
                     $"{user.Name} {user.Id} {user.TokenId} {JoinWithCommas(user.Rules)}"
                 )
             )
         ),
-        new("AccessTable.IsAllowed", (state, random) =>
+        new("IAccessView.IsAllowed", (state, random) =>
             JoinWithCommas(
                 state.AccessControl.Users.Select(user =>
                     state.AccessControl.IsAllowed(user.TokenPrincipal, Permission.Write, PickTopicName(random))
                 )
             )
         ),
-        new("QuotaTable.GetUsage", (state, _) => FormatAllQuotas(state, state.Quotas.GetUsage, state.Quotas.GetUsage)),
-        new("QuotaTable.GetLimit", (state, _) => FormatAllQuotas(state, state.Quotas.GetLimit, state.Quotas.GetLimit)),
-        new("QuotaTable.GetFractionUsed", (state, _) =>
+        new("IQuotasView.GetUsage", (state, _) => FormatAllQuotas(state, state.Quotas.GetUsage, state.Quotas.GetUsage)),
+        new("IQuotasView.GetLimit", (state, _) => FormatAllQuotas(state, state.Quotas.GetLimit, state.Quotas.GetLimit)),
+        new("IQuotasView.GetFractionUsed", (state, _) =>
             JoinWithCommas(Enum.GetValues<QuotaResource>().Select(state.Quotas.GetFractionUsed))
         ),
+        new("ICounterView.Value", (state, _) => $"{state.GetView<ICounterView>().Value}"),
         new("Counts", (state, _) =>
             $"{state.Sequences.Count} {state.Registers.RetainedNumberCount} {state.IdempotencyKeyCount} {state.Topics.Count} {state.Topics.TotalSizeBytes} {state.Sessions.Count} {state.Sessions.StoredResponseCount}"
         ),
@@ -71,7 +74,7 @@ internal static class StateReads
     public static StateReadOperation PickRandom(SeededRandom random) => All[random.Next(All.Count)];
 
     private static string FormatAllQuotas(
-        OrdoState state,
+        IStateView state,
         Func<QuotaResource, QuotaUsage> getForCluster,
         Func<QuotaResource, AccessUser, QuotaUsage> getForUser
     ) =>
@@ -82,12 +85,12 @@ internal static class StateReads
                 )
         );
 
-    private static string DescribeRegisterAsText(OrdoState state, SeededRandom random) =>
+    private static string DescribeRegisterAsText(IStateView state, SeededRandom random) =>
         state.Registers.DescribeRegister(PickSequenceName(state, random)) is { } register
             ? $"{register.PeriodRule} {JoinWithCommas(register.Formats)} {JoinWithCommas(register.Periods)}"
             : "";
 
-    private static string ReadRegisterPageAsText(OrdoState state, SeededRandom random)
+    private static string ReadRegisterPageAsText(IStateView state, SeededRandom random)
     {
         var query = new RegisterQuery(FormattedNumberOrId: random.NextBool(0.2) ? $"{random.Next(5)}" : "");
         var limit = random.NextBool(0.5) ? 5 : 100;
@@ -101,7 +104,7 @@ internal static class StateReads
         return $"{status} {page?.NextCursor} {JoinWithCommas(page?.Numbers)}";
     }
 
-    private static string ReadTopicPageAsText(OrdoState state, SeededRandom random)
+    private static string ReadTopicPageAsText(IStateView state, SeededRandom random)
     {
         var page = state.Topics.ReadPage(PickTopicName(random), new TopicCursor(0, random.Next(4)));
         var messages = page?.Messages.Select(message =>
@@ -110,13 +113,13 @@ internal static class StateReads
         return $"{page?.Kind} {page?.NextCursor} {JoinWithCommas(messages)}";
     }
 
-    private static string FindCheckpointAsText(OrdoState state, SeededRandom random)
+    private static string FindCheckpointAsText(IStateView state, SeededRandom random)
     {
         var checkpoint = state.Topics.FindCheckpoint(PickTopicName(random));
         return $"{checkpoint?.LastCoveredOffset} {JoinWithCommas(checkpoint?.Parts.Select(part => part.Length))}";
     }
 
-    private static string FindStoredResultAsText(OrdoState state, SeededRandom random)
+    private static string FindStoredResultAsText(IStateView state, SeededRandom random)
     {
         var (name, key) = (PickSequenceName(state, random), PickIdempotencyKey(random));
         Command command = random.Next(3) switch
@@ -128,7 +131,7 @@ internal static class StateReads
         return $"{state.TryFindStoredResult(PickSessionRequestId(state, random), command, Principal.System, out var result)} {result}";
     }
 
-    private static string PickSequenceName(OrdoState state, SeededRandom random)
+    private static string PickSequenceName(IStateView state, SeededRandom random)
     {
         var sequences = state
             .Sequences.List(CommandGenerator.GeneratedNamePrefix, MaxListedNames)
@@ -144,7 +147,7 @@ internal static class StateReads
     private static string PickIdempotencyKey(SeededRandom random) => CommandGenerator.PickIdempotencyKey(random);
 
     /// <summary>The ID of a session is the position at which it was opened, so a recent position may be one.</summary>
-    private static SessionRequestId PickSessionRequestId(OrdoState state, SeededRandom random) =>
+    private static SessionRequestId PickSessionRequestId(IStateView state, SeededRandom random) =>
         new(
             (ulong)Math.Max(1, (long)state.Position - random.Next(50)),
             RequestNumber: 1,

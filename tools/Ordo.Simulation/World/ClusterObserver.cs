@@ -16,8 +16,6 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
     private sealed class ObservedMemberState
     {
-        public LogIndex AppliedIndex { get; set; }
-
         public RaftRole Role { get; set; }
 
         public Membership? Membership { get; set; }
@@ -85,7 +83,7 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
         var raft = recovered.RaftState;
         world.Counters.RestartsFromSnapshot += raft.SnapshotIndex.Value > 0 ? 1 : 0;
-        _observedMembers[process.MemberId] = new ObservedMemberState { AppliedIndex = raft.SnapshotIndex };
+        _observedMembers[process.MemberId] = new ObservedMemberState();
         _checkers.DurabilityChecker.OnMemberRecovered(
             process.MemberIdWithGeneration,
             raft.SnapshotIndex,
@@ -126,7 +124,12 @@ internal sealed class ClusterObserver(SimulationWorld world)
     }
 
     /// <summary>A member has taken a turn, and nothing of what it wants is done yet.</summary>
-    public void OnStepCompleted(MemberProcess process, Member member, MemberEffects effects)
+    public void OnStepCompleted(
+        MemberProcess process,
+        Member member,
+        MemberEffects effects,
+        List<RaftEntry> appliedEntries
+    )
     {
         if (process.Host.IsDirectoryRolledBack)
         {
@@ -134,17 +137,25 @@ internal sealed class ClusterObserver(SimulationWorld world)
         }
 
         var observed = _observedMembers[process.MemberId];
-        ObserveRole(process, member, observed);
+        if (member.UsesRaft)
+        {
+            ObserveRole(process, member, observed);
+            ObserveMembership(member, observed);
+        }
+
+        ObserveAppendedEntries(process.MemberId, effects.RecordToPersist?.PersistBatch);
+        ObserveAppliedEntries(process, appliedEntries, observed);
+        _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
+        ObserveVotes(process, effects);
+    }
+
+    private void ObserveMembership(Member member, ObservedMemberState observed)
+    {
         if (observed.Membership != member.Raft.Membership)
         {
             observed.Membership = member.Raft.Membership;
             _checkers.MembershipChangeChecker.OnMembershipObserved(observed.Membership);
         }
-
-        ObserveAppendedEntries(process.MemberId, effects.RecordToPersist?.PersistBatch);
-        ObserveAppliedEntries(process, member, observed);
-        _checkers.StateConsistencyChecker.CheckHash(process.MemberId, member.State.Position, member.State.Hash);
-        ObserveVotes(process, effects);
     }
 
     private void ObserveRole(MemberProcess process, Member member, ObservedMemberState observed)
@@ -191,29 +202,18 @@ internal sealed class ClusterObserver(SimulationWorld world)
         }
     }
 
-    /// <summary>
-    /// What was delivered lies between what was applied before and now; an installed snapshot covers what the log no
-    /// longer holds.
-    /// </summary>
-    private void ObserveAppliedEntries(MemberProcess process, Member member, ObservedMemberState observed)
+    private void ObserveAppliedEntries(MemberProcess process, List<RaftEntry> entries, ObservedMemberState observed)
     {
-        var raft = member.Raft;
-        if (member.AppliedIndex > observed.AppliedIndex && observed.IsLeaderAwaitingFirstApply)
+        if (entries.Count > 0 && observed.IsLeaderAwaitingFirstApply)
         {
             observed.IsLeaderAwaitingFirstApply = false;
             FirstEntryAppliedAsLeader?.Invoke(process);
         }
 
-        for (
-            var index = LogIndex.Max(observed.AppliedIndex, raft.LastCompactedIndex) + 1;
-            index <= member.AppliedIndex;
-            index += 1
-        )
+        foreach (var entry in entries)
         {
-            _checkers.OnEntryApplied(process.MemberId, raft.EntryAt(index), world.EventQueue.Now);
+            _checkers.OnEntryApplied(process.MemberId, entry, world.EventQueue.Now);
         }
-
-        observed.AppliedIndex = member.AppliedIndex;
     }
 
     private void ObserveVotes(MemberProcess process, MemberEffects effects)

@@ -1,16 +1,13 @@
-using Ordo.Primitives;
-using Ordo.Raft;
+using Ordo.Replication;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// What orders for one member in the place of the others, as the one of the same name does in production.
-/// </summary>
+/// <summary>A simulated external service that stores the log, so that the members do not run Raft.</summary>
 internal interface ISimulatedLogBackend
 {
-    /// <summary>Takes what the member says to its leader.</summary>
-    void SendToLeader(PeerMessage message);
+    /// <summary>Creates the production code of the backend.</summary>
+    ILogBackendFactory Factory { get; }
 
-    /// <summary>The member has a durable snapshot up to an entry.</summary>
-    void OnSnapshotSaved(LogIndex index);
+    /// <summary>Connects a member to the service. The result performs the I/O of each of the member's steps.</summary>
+    Action<MemberEffects> StartDriver(MemberProcess process, RecoveredState recovered);
 }

@@ -2,59 +2,67 @@ using System.Runtime.InteropServices;
 using Ordo.Primitives;
 using Ordo.Raft;
 using Ordo.Replication;
-using Ordo.Replication.Wire;
 using Ordo.StateMachine;
 using Ordo.Storage;
 
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One life of a member: the shell that <c>MemberHost</c> is in production, with the world's disk, network and clock.
-/// What it turns is the product's <see cref="Replication.Member"/>.
+/// One process of a member. Like the server's runtime, it drives the production <see cref="MemberLifecycle"/> and
+/// <see cref="Replication.Member"/>, but with the simulated disk, network and clock.
 /// </summary>
 internal sealed class MemberProcess
 {
-    /// <summary>As in production: the most inputs of one turn.</summary>
+    /// <summary>The same limit as in the server's event loop.</summary>
     private const int MaxInputsPerStep = 4096;
-
-    private const string IdentityFileName = "member";
 
     private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
+    private readonly EventOrderChecker _eventChecker;
+    private readonly RequestCompletionChecker _requestChecker;
     private readonly Dictionary<long, RequestAttempt> _pendingAttempts = [];
     private readonly List<Action> _actionsDeferredWhilePaused = [];
+    private readonly List<RaftEntry> _entriesAppliedInStep = [];
     private List<MemberInput> _inbox = [];
     private List<MemberInput> _stepInputs = [];
+    private MemberDirectory? _directory;
+    private MemberLifecycle? _lifecycle;
     private MemberStorage? _storage;
     private SimulatedLogWorker? _logWorker;
     private SimulatedSnapshotWorker? _snapshotWorker;
+    private Action<MemberEffects>? _backendDriver;
+    private Action? _onShutDown;
+    private ShutdownProgress _reportedShutdownProgress;
     private Instant _stepTimerDueAt = Instant.DistantFuture;
+    private Instant _lifecycleTimerDueAt = Instant.DistantFuture;
     private bool _isStepScheduled;
-    private bool _hasStartedOpeningMember;
+    private bool _isInStep;
 
     public MemberProcess(SimulationWorld world, SimulatedHost host)
     {
         _world = world;
         Host = host;
         _random = world.CreateNamedRandom($"process {host.MemberId} {world.Counters.ProcessStarts}");
-        BootstrapMachine = LoadBootstrapMachine();
+        _eventChecker = world.Checkers.CreateEventOrderChecker(host.MemberId);
+        _requestChecker = new RequestCompletionChecker(host.MemberId, _eventChecker.OnAnswer);
     }
 
     public MemberId MemberId => Host.MemberId;
 
-    /// <summary>The same with its life.</summary>
-    public MemberId MemberIdWithGeneration => BootstrapMachine.Identity.MemberIdWithGeneration;
+    public MemberId MemberIdWithGeneration => _lifecycle?.Status.Identity.MemberIdWithGeneration ?? MemberId;
 
     public SimulatedHost Host { get; }
 
-    /// <summary>Whether the directory belongs to the cluster (INVARIANTS 9).</summary>
-    public BootstrapMachine BootstrapMachine { get; }
+    /// <summary>The identity of the data directory.</summary>
+    public DirectoryIdentity Identity => Lifecycle.Status.Identity;
 
-    /// <summary>The member, once the directory is part of a cluster and has been read.</summary>
+    /// <summary>The member, once the life cycle has started it.</summary>
     public Member? Member { get; private set; }
 
-    /// <summary>What orders for the member, if the others do not.</summary>
-    public ISimulatedLogBackend? LogBackend { get; private set; }
+    public bool IsShutdownRequested => _onShutDown is not null;
+
+    /// <summary>Whether the member takes no more steps, although the process may still exist.</summary>
+    public bool IsMemberStopped { get; private set; }
 
     /// <summary>Whether this process is gone.</summary>
     public bool HasEnded { get; private set; }
@@ -69,142 +77,84 @@ internal sealed class MemberProcess
     public IncarnationRecord GetFlushedPeerIncarnationRecord(MemberId member) =>
         _logWorker?.FlushedMetadata.GetPeerIncarnationRecord(member) ?? default;
 
-    /// <summary>What this process greets a peer with.</summary>
-    public Handshake CreateOutgoingHandshake(MemberId peer) =>
-        MaskUnsupportedHandshakeFields(
-            BootstrapMachine.CreateOutgoingHandshake(peer, Member?.Metadata.GetPeerIncarnationRecord(peer))
-        ) with
-        {
-            MaxFeatureLevel = Host.SupportedFeatureLevel,
-        };
-
-    /// <summary>A program of before neither says nor hears that a directory is damaged.</summary>
-    private Handshake MaskUnsupportedHandshakeFields(Handshake handshake) =>
-        handshake with
-        {
-            IsSenderDirectoryCorrupt =
-                handshake.IsSenderDirectoryCorrupt && Host.SupportedFeatureLevel >= FeatureLevel.BackupRestores,
-        };
-
-    /// <summary>Takes a peer's greeting, and gives why the connection is of no use.</summary>
-    public HandshakeRejection? HandleHandshake(Handshake handshake)
-    {
-        handshake = MaskUnsupportedHandshakeFields(handshake);
-        BootstrapMachine.FlushedRecordNumber = Member?.FlushedRecordNumber ?? 0;
-        var configuration = BootstrapMachine.Identity.Configuration;
-        var rejection = BootstrapMachine.HandleHandshake(handshake);
-        OnBootstrapStateChanged();
-        if (configuration != BootstrapMachine.Identity.Configuration)
-        {
-            OnConfigurationChanged();
-        }
-
-        if (rejection is null or { ShouldNotifyLeader: true })
-        {
-            PostInput(new HandshakeReceivedInput(handshake));
-        }
-
-        return rejection;
-    }
-
-    /// <summary>The member has applied a roster.</summary>
-    private void ApplyClusterConfiguration(ClusterConfiguration configuration)
-    {
-        BootstrapMachine.ApplyNewerConfiguration(configuration);
-        OnBootstrapStateChanged();
-        OnConfigurationChanged();
-    }
-
-    /// <summary>Another roster counts: it is kept, and who does not belong to it any more is cut off.</summary>
-    private void OnConfigurationChanged()
-    {
-        if (
-            !HasEnded
-            && BootstrapMachine.State == BootstrapState.Bootstrapped
-            && TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity))
-        )
-        {
-            _world.Network.OnConfigurationChanged(this, BootstrapMachine.Identity.Configuration!);
-        }
-    }
-
     /// <summary>The monotonic clock as this process sees it.</summary>
     public Instant LocalMonotonicNow => Host.Clock.ToLocalMonotonicTime(_world.EventQueue.Now);
 
-    /// <summary>Makes a directory's identity durable.</summary>
-    public static void SaveDirectoryIdentity(IDisk disk, DirectoryIdentity identity)
-    {
-        var writer = new ByteWriter();
-        ClusterConfigurationCodec.WriteDirectoryIdentity(writer, identity);
-        AtomicFile.Save(disk, IdentityFileName, writer.WrittenSpan);
-    }
+    private MemberLifecycle Lifecycle => _lifecycle!;
 
-    /// <summary>Starts: the peers are dialed, and the log is read once the cluster is formed.</summary>
+    private StepTime CurrentStepTime =>
+        new(LocalMonotonicNow, Math.Max(0, Host.Clock.GetWallClockMs(_world.EventQueue.Now)));
+
+    /// <summary>Opens the data directory, and starts the life cycle.</summary>
     public void Start()
     {
-        _world.Trace.WriteLine($"M{MemberId} starts, {BootstrapMachine.State}");
-        if (!TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity)))
+        if (!TryRunDiskOperation(OpenDirectory))
         {
             return;
         }
 
-        OnBootstrapStateChanged();
-        if (_world.LogBackendFactory is null)
+        _world.Trace.WriteLine($"M{MemberId} starts, {Lifecycle.Status.BootstrapState}");
+        UpdateLifecycle(Lifecycle.Start);
+        if (!HasEnded && _world.ExternalLogBackend is null)
         {
             _world.Network.OnProcessStarted(this);
         }
     }
 
-    /// <summary>Formation may have learned something: it is kept, and a formed member is opened.</summary>
-    private void OnBootstrapStateChanged()
+    /// <summary>Shuts down gracefully, as after SIGTERM.</summary>
+    /// <param name="onShutDown">Runs when the process has exited, unless it crashes first.</param>
+    public void BeginShutdown(Action onShutDown)
     {
-        if (BootstrapMachine.State == BootstrapState.RolledBack && !HasEnded)
-        {
-            if (TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity)))
-            {
-                Host.HandleRollbackDetected();
-            }
-        }
-        else if (BootstrapMachine.State == BootstrapState.Removed && !HasEnded)
-        {
-            Host.HandleMemberRemoved();
-        }
-        else if (BootstrapMachine.State == BootstrapState.Replaced && !HasEnded)
-        {
-            Host.ReplaceDiskAndScheduleRestart();
-        }
-
-        if (HasEnded || _hasStartedOpeningMember || BootstrapMachine.State != BootstrapState.Bootstrapped)
-        {
-            return;
-        }
-
-        _hasStartedOpeningMember = true;
-        if (TryRunDiskOperation(() => SaveDirectoryIdentity(Host.Disk, BootstrapMachine.Identity)))
-        {
-            ScheduleDiskOperation(
-                _random.NextInRange(TimeSpan.FromMicroseconds(200), TimeSpan.FromMilliseconds(30)),
-                OpenStorageAndStartMember
-            );
-        }
+        _onShutDown += onShutDown;
+        RunOrDeferWhilePaused(() => UpdateLifecycle(Lifecycle.BeginShutdown));
     }
 
-    /// <summary>Hands an input to the member; it takes a turn soon.</summary>
+    public Handshake CreateOutgoingHandshake(MemberId peer) =>
+        Lifecycle.CreateHandshake(peer) with
+        {
+            MaxFeatureLevel = Host.SupportedFeatureLevel,
+        };
+
+    /// <summary>Handles a peer's handshake. Returns why the connection must be closed, or null.</summary>
+    public HandshakeRejection? HandleHandshake(Handshake handshake)
+    {
+        HandshakeResult result = default;
+        UpdateLifecycle(now => result = Lifecycle.HandleHandshake(handshake, now));
+        return result.Rejection;
+    }
+
+    /// <summary>Queues an input for the member's next step.</summary>
     public void PostInput(MemberInput input)
     {
-        if (!HasEnded)
+        if (!HasEnded && !IsMemberStopped)
         {
             _inbox.Add(input);
             ScheduleStep();
         }
     }
 
-    /// <summary>Hands a client's request to the member.</summary>
-    public void SubmitRequest(RequestAttempt attempt, MemberInput input)
+    /// <summary>Submits a client's request.</summary>
+    public void SubmitRequest(RequestAttempt attempt, MemberInput request)
     {
         _pendingAttempts[attempt.AttemptId] = attempt;
-        PostInput(input);
+        SubmitRequest(request);
     }
+
+    /// <summary>Passes a request to the member, unless the life cycle rejects requests.</summary>
+    public void SubmitRequest(MemberInput request)
+    {
+        if (Lifecycle.Status.Rejection is { } rejection)
+        {
+            request.Reject(new Failure(FailureKind.Unavailable, rejection));
+        }
+        else
+        {
+            PostInput(_requestChecker.Track(request));
+        }
+    }
+
+    public void ProbeReadiness(TimeSpan timeout, Action<Readiness> onCompleted) =>
+        SubmitRequest(new ReadinessProbe(Lifecycle, () => LocalMonotonicNow, timeout, onCompleted).CreateInput());
 
     /// <summary>A client has its answer.</summary>
     public void RemovePendingAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.AttemptId);
@@ -220,29 +170,13 @@ internal sealed class MemberProcess
     public void ScheduleDiskOperation(TimeSpan delay, Action action) =>
         ScheduleAction(delay, () => Host.RunWhenDiskResponds(() => RunOrDeferWhilePaused(action)));
 
-    /// <summary>Does something to the disk. False when the process ended of it.</summary>
+    /// <summary>Runs a disk operation. Returns false if it failed, which ends the process.</summary>
     public bool TryRunDiskOperation(Action action)
     {
         try
         {
             action();
             return true;
-        }
-        catch (IOException) when (Host.LosesPowerOnDiskError)
-        {
-            Host.LosePowerAndScheduleRestart();
-        }
-        catch (DiskFullException exception)
-        {
-            StopMember();
-            Host.RestartAfterProcessExit(exception.Message);
-        }
-        catch (IOException failure) when (Host.IsDiskErrorInjected)
-        {
-            _world.Counters.StopsOnDiskError++;
-            Host.DiskFailureCallback?.Invoke();
-            StopMember();
-            Host.RestartAfterProcessExit(failure.Message);
         }
         catch (Exception failure)
             when (failure
@@ -253,14 +187,9 @@ internal sealed class MemberProcess
                         or ArgumentException
             )
         {
-            throw new InvariantViolationException(
-                "NoUnexpectedStop",
-                $"M{MemberId} stops without a reason: {failure.Message}",
-                failure
-            );
+            ExitAfterFailure(failure);
+            return false;
         }
-
-        return false;
     }
 
     /// <summary>The process gets no time any more until <see cref="Resume"/>.</summary>
@@ -283,25 +212,6 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>
-    /// The last steps of a graceful stop: who waits is told, and the log is closed as it should be. False when the
-    /// process ended of it.
-    /// </summary>
-    public bool StopMemberAndDrainLog()
-    {
-        StopMember();
-        return _logWorker!.Drain();
-    }
-
-    /// <summary>The member stops: who waits is told.</summary>
-    private void StopMember()
-    {
-        if (Member is { } member)
-        {
-            member.Stop().InvokeCallbacks(member.State);
-        }
-    }
-
     /// <summary>The process is gone; its clients see their connections close.</summary>
     public void Terminate()
     {
@@ -314,91 +224,245 @@ internal sealed class MemberProcess
         _pendingAttempts.Clear();
     }
 
-    /// <summary>Hands over leadership, as the first step of a graceful stop.</summary>
     public void TransferLeadership() => PostInput(new TransferLeadershipInput());
 
-    private BootstrapMachine LoadBootstrapMachine()
+    /// <summary>Ends the process. A failure that no injected fault explains is a violation.</summary>
+    private void ExitAfterFailure(Exception failure)
     {
-        IReadOnlyList<MemberId> members = _world.LogBackendFactory is null
-            ? _world.MemberIds
-            : [.. _world.MemberIds, BootstrapMachine.ExternalBackendMemberId];
-        var identity =
-            AtomicFile.TryLoad(Host.Disk, IdentityFileName) is { } bytes
-                ? ClusterConfigurationCodec.TryReadDirectoryIdentity(bytes)
-                    ?? throw new InvariantViolationException(
-                        "NoUnexpectedStop",
-                        $"the identity of M{MemberId} cannot be read"
-                    )
-            : _world.LogBackendFactory is not null
-                ? BootstrapMachine.CreateExternalBackendDirectoryIdentity(
-                    "simulated",
-                    members,
-                    new DirectoryIdentity(MemberId, _world.NewGuid(), Configuration: null)
-                )
-            : _world.Profile.BootstrapsByClusterName && !Host.HasReplacementDisk
-                ? BootstrapMachine.CreateNamedClusterDirectoryIdentity("simulated", _world.MemberIds, MemberId)
-            : new DirectoryIdentity(MemberId, _world.NewGuid(), Configuration: null);
-        return new BootstrapMachine(members, identity, bootstrap: !Host.HasReplacementDisk, _world.NewGuid());
+        switch (failure)
+        {
+            case IOException when Host.LosesPowerOnDiskError:
+                Host.LosePowerAndScheduleRestart();
+                return;
+            case DiskFullException:
+                break;
+            case IOException when Host.IsDiskErrorInjected:
+                _world.Counters.StopsOnDiskError++;
+                Host.DiskFailureCallback?.Invoke();
+                break;
+            default:
+                throw new InvariantViolationException(
+                    "NoUnexpectedStop",
+                    $"M{MemberId} stops without a reason: {failure.Message}",
+                    failure
+                );
+        }
+
+        StopMember();
+        Host.RestartAfterProcessExit(failure.Message);
     }
 
-    private void OpenStorageAndStartMember()
+    private void OpenDirectory()
     {
-        _world.Observer.CheckDirectoryIsNotEmptied(this);
+        // These runs skip the discovery of a named cluster, and start with the identity that it would lead to.
         if (
-            TryRunDiskOperation(OpenStorage)
-            && _storage is { } storage
-            && TryRunDiskOperation(SaveDirectoryIdentityAtStartup)
+            _world.Profile.BootstrapsByClusterName
+            && !Host.HasReplacementDisk
+            && MemberDirectory.LoadIdentity(Host.Disk) is null
         )
         {
-            StartMember(storage);
+            var identity = BootstrapMachine.CreateNamedClusterDirectoryIdentity(
+                "simulated",
+                _world.MemberIds,
+                MemberId
+            );
+            MemberDirectory.SaveIdentity(Host.Disk, identity);
+        }
+
+        var options = new LifecycleOptions
+        {
+            Members = [.. _world.MemberIds.Select(member => new MemberEntry(member, DirectoryId: default))],
+            LogBackend = _world.LogBackendFactory,
+            PeerHandshakeTimeout = _world.Profile.WaitsForPeersAtStart
+                ? _world.Profile.MinElectionTimeout
+                : TimeSpan.Zero,
+            AllowsBootstrap = !Host.HasReplacementDisk,
+        };
+        var environment = Host.CreateEnvironment(_random);
+        _directory = MemberDirectory.Open(Host.Disk, options.DataDirectory, MemberId, environment);
+        _lifecycle = new MemberLifecycle(options, _directory, environment);
+    }
+
+    /// <summary>Reports an event to the life cycle, and carries out the resulting effects.</summary>
+    private void UpdateLifecycle(Action<Instant> report)
+    {
+        if (HasEnded)
+        {
+            return;
+        }
+
+        report(LocalMonotonicNow);
+        while (!HasEnded && Lifecycle.Effects.TryDequeue(out var effect))
+        {
+            Execute(effect);
+        }
+
+        if (!HasEnded)
+        {
+            ExitOrArmLifecycleTimer();
         }
     }
 
-    /// <summary>As in production: a damaged directory waits until the cluster goes on without it.</summary>
+    private void Execute(LifecycleEffect effect)
+    {
+        switch (effect)
+        {
+            case LifecycleEffect.ConnectToPeers { Configuration: { } configuration }:
+                _world.Network.OnConfigurationChanged(this, configuration);
+                break;
+            case LifecycleEffect.OpenStorage:
+                ScheduleDiskOperation(
+                    _random.NextInRange(TimeSpan.FromMicroseconds(200), TimeSpan.FromMilliseconds(30)),
+                    OpenStorage
+                );
+                break;
+            case LifecycleEffect.StartMember start:
+                StartMember(start.Identity, _storage!);
+                break;
+            case LifecycleEffect.PostInput post:
+                PostInput(post.Input);
+                break;
+            case LifecycleEffect.StopMember:
+                StopMember();
+                Host.RunWhenDiskResponds(() => RunOrDeferWhilePaused(CloseStorage));
+                break;
+            case LifecycleEffect.Notify { Event: LifecycleEvent.Quarantined }:
+                _world.Counters.DirectoriesQuarantined++;
+                Host.RestartWithQuarantinedDirectory();
+                break;
+            case LifecycleEffect.ReportFailure report:
+                var wasQuarantining = Lifecycle.Status.BootstrapState == BootstrapState.Replaced;
+                ExitAfterFailure(report.Failure);
+                if (wasQuarantining)
+                {
+                    // The faults could not tell whether a half-quarantined disk is the old directory or a new one.
+                    Host.KillProcessAndReplaceDisk();
+                }
+
+                break;
+        }
+    }
+
+    /// <summary>A real process would stay and reject requests. Here it exits, so that the faults can move on.</summary>
+    private void ExitOrArmLifecycleTimer()
+    {
+        switch (Lifecycle.Status)
+        {
+            case { BootstrapState: BootstrapState.RolledBack }:
+                Host.HandleRollbackDetected();
+                break;
+            case { BootstrapState: BootstrapState.Removed }:
+                Host.HandleMemberRemoved();
+                break;
+            case { BootstrapState: BootstrapState.DuplicateCluster }:
+                throw new InvariantViolationException(
+                    "NoUnexpectedStop",
+                    $"M{MemberId} takes its cluster for a duplicate"
+                );
+            case { Phase: MemberPhase.Stopped }:
+                _world.Trace.WriteLine($"M{MemberId} has shut down");
+                _world.Counters.GracefulShutdowns++;
+                Host.KillProcess();
+                _onShutDown?.Invoke();
+                break;
+            default:
+                ArmLifecycleTimer(Lifecycle.NextTickAt);
+                break;
+        }
+    }
+
+    private void ArmLifecycleTimer(Instant dueAt)
+    {
+        if (dueAt >= _lifecycleTimerDueAt)
+        {
+            return;
+        }
+
+        // If the clock has become slower in the meantime, the tick does nothing and the timer is armed again.
+        _lifecycleTimerDueAt = dueAt;
+        _world.EventQueue.ScheduleAt(Host.Clock.ToWorldTime(dueAt), () => RunOrDeferWhilePaused(() =>
+            {
+                _lifecycleTimerDueAt = Instant.DistantFuture;
+                UpdateLifecycle(Lifecycle.Tick);
+            }));
+    }
+
     private void OpenStorage()
     {
-        try
+        if (IsMemberStopped)
         {
-            _storage = MemberStorage.Open(
-                Host.Disk,
-                new StorageIdentity(BootstrapMachine.Identity.Configuration!.ClusterId, MemberId),
-                _world.Profile.CreateWalOptions(),
-                (uint)_random.NextUInt64(),
-                IncarnationRecord.GetBaseIncarnation(BootstrapMachine.Identity.MemberIdWithGeneration)
-            );
+            return;
         }
-        catch (CorruptFileException exception)
-            when (Host.IsDiskCorrupt && BootstrapMachine.TryMarkCorruptForReplacement())
+
+        _world.Observer.CheckDirectoryIsNotEmptied(this);
+        CorruptFileException? corruption = null;
+        var succeeded = TryRunDiskOperation(() =>
+        {
+            try
+            {
+                _storage = _directory!.OpenStorage(_world.Profile.CreateWalOptions(), CounterModule.Modules);
+            }
+            catch (CorruptFileException exception) when (Host.IsDiskCorrupt)
+            {
+                corruption = exception;
+            }
+        });
+        if (corruption is not null)
         {
             _world.Counters.CorruptionsAtStartup++;
-            _world.Trace.WriteLine($"M{MemberId} asks for a new directory: {exception.MessageWithoutAdvice}");
+            _world.Trace.WriteLine($"M{MemberId} asks for a new directory: {corruption.MessageWithoutAdvice}");
+            UpdateLifecycle(now => Lifecycle.OnStorageCorrupt(corruption, now));
+        }
+        else if (succeeded)
+        {
+            UpdateLifecycle(now => Lifecycle.OnStorageOpened(_storage!.RecoveredState, now));
         }
     }
 
-    private void SaveDirectoryIdentityAtStartup()
-    {
-        var identity = BootstrapMachine.CreateIdentityForStart(_storage!.RecoveredState.IncarnationRecord);
-        SaveDirectoryIdentity(Host.Disk, identity);
-        BootstrapMachine.OnStorageOpened(identity);
-    }
-
-    private void StartMember(MemberStorage storage)
+    private void StartMember(DirectoryIdentity identity, MemberStorage storage)
     {
         _logWorker = new SimulatedLogWorker(_world, this, storage);
         _snapshotWorker = new SimulatedSnapshotWorker(_world, this, storage, _logWorker);
         _logWorker.Start();
+        if (HasEnded)
+        {
+            return; // The disk has failed.
+        }
+
         _world.Observer.OnMemberRecovered(this, storage.RecoveredState);
-        Member = new Member(
-            _world.Profile.CreateMemberOptions(BootstrapMachine.Identity),
-            storage.RecoveredState,
-            _random.NextUInt64(),
-            CurrentStepTime
-        );
-        LogBackend = _world.LogBackendFactory?.Invoke(this, storage.RecoveredState);
+        var options = _world.Profile.CreateMemberOptions(identity) with { LogBackend = _world.LogBackendFactory };
+        Member = new Member(options, storage.RecoveredState, _random.NextUInt64(), CurrentStepTime);
+        _eventChecker.OnStateLoaded(Member.State.Position);
+        _backendDriver = _world.ExternalLogBackend?.StartDriver(this, storage.RecoveredState) ?? PersistAndSend;
+        var log = Member.LogBackend.Status;
         _world.Trace.WriteLine(
-            $"M{MemberId} runs as boot {Member.Incarnation} in term {Member.Raft.Term}, log ..{Member.Raft.LastIndex}"
+            $"M{MemberId} runs as boot {Member.Incarnation} in term {log.Term}, log ..{log.LastIndex}"
         );
+        UpdateLifecycle(_ => Lifecycle.OnMemberStarted());
         ScheduleStep();
+    }
+
+    /// <summary>Stops stepping the member, and answers all accepted requests.</summary>
+    private void StopMember()
+    {
+        if (IsMemberStopped)
+        {
+            return;
+        }
+
+        IsMemberStopped = true;
+        Member?.Stop(_isInStep).InvokeCallbacks(Member.State, _eventChecker);
+        _inbox.ForEach(input => input.Reject(new Failure(FailureKind.Unavailable, Member.StoppingMessage)));
+        _inbox.Clear();
+        _requestChecker.OnMemberStopped();
+    }
+
+    private void CloseStorage()
+    {
+        if (!IsShutdownRequested || _logWorker is null || _logWorker.Drain())
+        {
+            UpdateLifecycle(Lifecycle.OnStorageClosed);
+        }
     }
 
     private void ScheduleStep()
@@ -412,6 +476,11 @@ internal sealed class MemberProcess
 
     private void Step()
     {
+        if (IsMemberStopped)
+        {
+            return;
+        }
+
         var member = Member!;
         _isStepScheduled = false;
         (_stepInputs, _inbox) = (_inbox, _stepInputs);
@@ -426,10 +495,15 @@ internal sealed class MemberProcess
         var effects = RunConvertingErrorsToViolations(() => member.Step(time, CollectionsMarshal.AsSpan(_stepInputs)));
         _world.Counters.MemberSteps++;
         _stepInputs.Clear();
-        PersistAndSend(effects);
+        _entriesAppliedInStep.Clear();
+        _entriesAppliedInStep.AddRange(member.LogBackend.CommittedEntries);
+        Lifecycle.Progress.OnStepBegun(member);
+        _isInStep = true;
+        _backendDriver!(effects);
+        _isInStep = false;
         if (HasEnded)
         {
-            return; // Of a disk that failed.
+            return; // The disk has failed.
         }
 
         RunConvertingErrorsToViolations(() =>
@@ -437,16 +511,18 @@ internal sealed class MemberProcess
             member.EndStep();
             return effects;
         });
-        _world.Observer.OnStepCompleted(this, member, effects);
-        effects.InvokeCallbacks(member.State);
+        Lifecycle.Progress.OnStepEnded(member);
+        _world.Observer.OnStepCompleted(this, member, effects, _entriesAppliedInStep);
+        effects.InvokeCallbacks(member.State, _eventChecker);
         _snapshotWorker!.EnqueueJobs(effects);
         if (effects.NewConfiguration is { } configuration)
         {
             ScheduleAction(_random.NextInRange(TimeSpan.Zero, TimeSpan.FromMilliseconds(5)), () =>
-                ApplyClusterConfiguration(configuration)
+                UpdateLifecycle(at => Lifecycle.OnConfigurationApplied(configuration, at))
             );
         }
 
+        ReportShutdownProgress(member);
         if (effects.NextStepAt <= now || _inbox.Count > 0)
         {
             ScheduleStep();
@@ -457,8 +533,14 @@ internal sealed class MemberProcess
         }
     }
 
-    private StepTime CurrentStepTime =>
-        new(LocalMonotonicNow, Math.Max(0, Host.Clock.GetWallClockMs(_world.EventQueue.Now)));
+    private void ReportShutdownProgress(Member member)
+    {
+        if (member.ShutdownProgress != _reportedShutdownProgress)
+        {
+            _reportedShutdownProgress = member.ShutdownProgress;
+            UpdateLifecycle(now => Lifecycle.OnShutdownProgress(_reportedShutdownProgress, now));
+        }
+    }
 
     /// <summary>A member that stops by itself is a broken promise.</summary>
     private MemberEffects RunConvertingErrorsToViolations(Func<MemberEffects> step)
@@ -483,15 +565,9 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>As in production: written and sent before the turn ends.</summary>
+    /// <summary>The driver of the Raft backend.</summary>
     private void PersistAndSend(MemberEffects effects)
     {
-        if (LogBackend is not null)
-        {
-            SendToBackend(LogBackend, effects);
-            return;
-        }
-
         if (effects.RecordToPersist is { } record)
         {
             _logWorker!.EnqueueWrite(record);
@@ -500,29 +576,6 @@ internal sealed class MemberProcess
         foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != MemberId.Value)) // Nobody reaches an earlier life of itself.
         {
             _world.Network[MemberId, to.WithoutGeneration].Send(this, to, message);
-        }
-    }
-
-    private void SendToBackend(ISimulatedLogBackend backend, MemberEffects effects)
-    {
-        if (effects.RecordToPersist is { } record)
-        {
-            PostInput(
-                new LogRecordPersistedInput(
-                    record.PersistBatch.PersistId,
-                    Member!.FlushedRecordNumber,
-                    HasFreeSpace: true
-                )
-            );
-        }
-
-        foreach (
-            var (_, message) in effects.MessagesToSend.Where(message =>
-                message.To == BootstrapMachine.ExternalBackendMemberId
-            )
-        )
-        {
-            backend.SendToLeader(message);
         }
     }
 

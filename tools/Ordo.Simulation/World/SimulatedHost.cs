@@ -34,7 +34,7 @@ internal sealed class SimulatedHost
     public MemoryDisk Disk { get; private set; } = new();
 
     /// <summary>The feature level that the program on this computer knows.</summary>
-    public int SupportedFeatureLevel { get; private set; } = FeatureLevel.MaxSupported;
+    public int SupportedFeatureLevel { get; private set; } = CounterModule.RequiredFeatureLevel;
 
     /// <summary>The process that runs or starts here; null while none does.</summary>
     public MemberProcess? Process { get; private set; }
@@ -196,15 +196,25 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>
-    /// The cluster awaits another directory in the place of the member's: that is set aside, and the member begins
-    /// anew.
+    /// The member has quarantined its files. It restarts with what is left, which counts as a new disk.
     /// </summary>
-    public void ReplaceDiskAndScheduleRestart()
+    public void RestartWithQuarantinedDirectory()
     {
         _world.Trace.WriteLine($"M{MemberId} begins anew");
+        var resetDisk = Disk.Copy();
         KillProcessAndReplaceDisk();
+        Disk = resetDisk;
         StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50)));
     }
+
+    /// <summary>The IDs, random numbers and wall clock of a process on this host.</summary>
+    public MemberEnvironment CreateEnvironment(SeededRandom random) => new(_world.NewGuid, random.NextUInt64, () =>
+        {
+            var latestMs = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
+            return DateTimeOffset.FromUnixTimeMilliseconds(
+                Math.Clamp(Clock.GetWallClockMs(_world.EventQueue.Now), 0, latestMs)
+            );
+        });
 
     /// <summary>
     /// Somebody mounts another directory in the place of the member's: an older copy of it, or an empty one.

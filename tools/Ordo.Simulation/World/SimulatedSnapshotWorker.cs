@@ -74,7 +74,6 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case SnapshotSavedInput saved:
                 counters.SnapshotsSaved++;
-                _memberProcess.LogBackend?.OnSnapshotSaved(saved.Index);
                 _world.Trace.WriteLine($"M{_memberProcess.MemberId} has a snapshot at {saved.Index}");
                 break;
             case DiskCorruptionFoundInput corruption when _memberProcess.Host.IsDiskCorrupt:

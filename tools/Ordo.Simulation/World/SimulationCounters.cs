@@ -15,6 +15,10 @@ internal sealed class SimulationCounters
     public long RequestsFenced;
     public long LeadersElected;
     public long StopsOnDiskError;
+    public long GracefulShutdowns;
+    public long ReadinessProbesPassed;
+    public long ReadinessProbesFailed;
+    public long DirectoriesQuarantined;
     public long RollbacksDetected;
     public long CorruptionsAtStartup;
     public long CorruptionsWhileRunning;

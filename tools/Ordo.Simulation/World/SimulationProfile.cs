@@ -47,6 +47,9 @@ internal sealed record SimulationProfile
     /// <summary>The shortest election time-out; the longest is twice that.</summary>
     public required TimeSpan MinElectionTimeout { get; init; }
 
+    /// <summary>Whether a starting member waits for the handshakes of its peers, as it does in production.</summary>
+    public bool WaitsForPeersAtStart { get; init; } = true;
+
     /// <summary>What may be switched off of Raft's protections beyond the paper.</summary>
     public required bool UsePreVote { get; init; }
 
@@ -171,7 +174,7 @@ internal sealed record SimulationProfile
             RaftOptions = new RaftOptions
             {
                 Self = identity.MemberIdWithGeneration,
-                Voters = identity.Configuration!.Membership.Voters,
+                Voters = identity.Configuration!.Voters,
                 ElectionTimeoutMin = MinElectionTimeout,
                 ElectionTimeoutMax = 2 * MinElectionTimeout,
                 HeartbeatInterval = MinElectionTimeout / 6,

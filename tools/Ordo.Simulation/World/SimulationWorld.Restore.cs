@@ -117,15 +117,18 @@ internal sealed partial class SimulationWorld
     )
     {
         var firstHost = Hosts[0];
-        var identity = ClusterRestore.WriteDataDirectory(
-            firstHost.Disk,
-            firstHost.MemberId,
-            initialState.Configuration,
-            initialState.Backup.LoadState(),
-            Profile.CreateWalOptions(),
-            (uint)_random.NextUInt64()
-        );
-        MemberProcess.SaveDirectoryIdentity(firstHost.Disk, identity);
+        using (var restore = PendingRestore.Begin(firstHost.Disk, "data", firstHost.CreateEnvironment(_random)))
+        {
+            var state = initialState.Backup.LoadState();
+            restore.WriteMemberFiles(
+                firstHost.MemberId,
+                initialState.Configuration,
+                state,
+                walOptions: Profile.CreateWalOptions()
+            );
+            restore.Complete();
+        }
+
         foreach (var host in Hosts)
         {
             if (host != firstHost)

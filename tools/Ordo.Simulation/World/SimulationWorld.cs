@@ -31,26 +31,24 @@ internal sealed partial class SimulationWorld
     public SimulationWorld(ulong seed, string? theme = null, TextWriter? trace = null)
         : this(seed, SimulationProfile.CreateRandom(CreateNamedRandom(seed, "profile"), theme), trace) { }
 
-    /// <param name="backendFactory">
-    /// Connects a member that has read its directory to what orders in the place of the members.
-    /// </param>
+    /// <param name="externalLogBackend">The service that stores the log, or null if the members run Raft.</param>
     /// <param name="restored">What the cluster starts with, if it is restored from a backup.</param>
     public SimulationWorld(
         ulong seed,
         SimulationProfile profile,
         TextWriter? trace = null,
-        Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? backendFactory = null,
+        ISimulatedLogBackend? externalLogBackend = null,
         RestoredClusterInitialState? restored = null
     )
     {
-        LogBackendFactory = backendFactory;
+        ExternalLogBackend = externalLogBackend;
         _seed = seed;
         _traceSink = trace;
         _random = CreateNamedRandom("world");
         Trace = new SimulationTrace(trace, EventQueue);
         Profile = profile;
         MemberIds = [.. Enumerable.Range(1, Profile.MemberCount).Select(number => new MemberId(number))];
-        Checkers = new InvariantCheckers(MemberIds, usesLocalLog: backendFactory is null, restored);
+        Checkers = new InvariantCheckers(MemberIds, usesLocalLog: externalLogBackend is null, restored);
         Observer = new ClusterObserver(this);
         Network = new SimulatedNetwork(this, MemberIds);
         Hosts = [.. MemberIds.Select(member => new SimulatedHost(this, member))];
@@ -84,8 +82,10 @@ internal sealed partial class SimulationWorld
 
     public SimulatedNetwork Network { get; }
 
-    /// <summary>What orders in the place of the members; null when they do that themselves.</summary>
-    public Func<MemberProcess, RecoveredState, ISimulatedLogBackend>? LogBackendFactory { get; }
+    /// <summary>The service that stores the log, or null if the members run Raft.</summary>
+    public ISimulatedLogBackend? ExternalLogBackend { get; }
+
+    public ILogBackendFactory LogBackendFactory => ExternalLogBackend?.Factory ?? RaftLogBackendFactory.Instance;
 
     public FaultScheduler FaultScheduler { get; }
 
@@ -137,6 +137,8 @@ internal sealed partial class SimulationWorld
         Trace.WriteLine($"seed {_seed} {Profile}");
         BootstrapCluster();
         StartClients();
+        var readinessProber = new ReadinessProber(this);
+        readinessProber.Start();
         var uniquenessChecker = new NumberUniquenessChecker();
         var generator = new CommandGenerator(CreateNamedRandom("generated commands"), uniquenessChecker);
         if (Profile.HasRandomCommandClients)
@@ -145,7 +147,7 @@ internal sealed partial class SimulationWorld
         }
 
         FaultScheduler.ScheduleFaults(FaultsStartAt, FaultsEndAt);
-        if (LogBackendFactory is null && CreateNamedRandom("members").NextBool(0.4))
+        if (ExternalLogBackend is null && CreateNamedRandom("members").NextBool(0.4))
         {
             MembershipFaults.ScheduleFaults(FaultsStartAt, FaultsEndAt);
         }
@@ -163,6 +165,7 @@ internal sealed partial class SimulationWorld
         RunUntilMinOperations();
         ClientsStopAt = EventQueue.Now;
         WaitForConvergence();
+        readinessProber.CheckAllMembersAreReady();
         RunUntil(EarliestEndTime);
         _finalChecks.ForEach(check => check());
         CheckFinalTopics();
@@ -178,23 +181,19 @@ internal sealed partial class SimulationWorld
     /// <summary>Lets the members meet, and starts them.</summary>
     public void BootstrapCluster()
     {
-        if (LogBackendFactory is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
+        if (ExternalLogBackend is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
         {
             foreach (var identity in BootstrapMachine.CreateBootstrappedIdentities(NewGuid(), MemberIds, NewGuid))
             {
-                MemberProcess.SaveDirectoryIdentity(GetHost(identity.Member).Disk, identity);
+                MemberDirectory.SaveIdentity(GetHost(identity.Member).Disk, identity);
             }
         }
 
-        foreach (
-            var host in Profile.HasTopicClients && Profile.HasRollingUpgrade && !Profile.BootstrapsByClusterName
-                ? Hosts
-                : []
-        )
+        foreach (var host in Profile.HasRollingUpgrade && !Profile.BootstrapsByClusterName ? Hosts : [])
         {
             host.InstallVersionWithFeatureLevel(FeatureLevel.Initial);
             EventQueue.ScheduleAfter(_random.NextInRange(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(15)), () =>
-                host.InstallVersionWithFeatureLevel(FeatureLevel.MaxSupported)
+                host.InstallVersionWithFeatureLevel(CounterModule.RequiredFeatureLevel)
             );
         }
 
@@ -235,6 +234,11 @@ internal sealed partial class SimulationWorld
         if (CreateNamedRandom("documents").NextBool(0.4))
         {
             _clients.AddRange(Enumerable.Range(101, 3).Select(number => new DocumentNumberingClient(this, number)));
+        }
+
+        if (Profile.HasRollingUpgrade)
+        {
+            _clients.Add(new CounterClient(this, number: 111));
         }
 
         _clients.ForEach(client => client.Start());

@@ -42,6 +42,21 @@ internal static partial class InjectedBugsCommand
         return caught == bugs.Count ? 0 : 1;
     }
 
+    /// <summary>Finds the first seed in the simulator's output on which a checker detected a violation.</summary>
+    /// <remarks>
+    /// A seed that only had too little coverage does not count. An injected bug can change the course of a run, and so
+    /// its coverage, although no checker notices the bug.
+    /// </remarks>
+    public static (ulong Seed, string Failure)? FindFirstDetection(string simulatorOutput)
+    {
+        var match = FailedSeedRegex()
+            .Matches(simulatorOutput)
+            .FirstOrDefault(failure =>
+                !failure.Value.Contains($": {SimulationResult.CoverageCheckerName}: ", StringComparison.Ordinal)
+            );
+        return match is null ? null : (ulong.Parse(match.Groups["seed"].Value), match.Value["FAILED ".Length..]);
+    }
+
     private static bool InjectAndDetect(TemporarySourceTree tree, InjectedBug bug, TextWriter output)
     {
         if (!tree.ApplyPatch(bug.PatchPath))
@@ -68,15 +83,12 @@ internal static partial class InjectedBugsCommand
             ["simulate", "--seeds", $"{MaxSeedsPerBug}", "--seed", "1", "--stop-at-failure", .. theme],
             out var lines
         );
-        var match = FailedSeedRegex().Match(lines);
-        if (!match.Success)
+        if (FindFirstDetection(lines) is not var (seed, failure))
         {
             return ReportFailure(output, bug, $"NOT CAUGHT in {MaxSeedsPerBug} seeds");
         }
 
-        var seed = ulong.Parse(match.Groups["seed"].Value);
-        var line =
-            $"{bug.Name, -40} {seed, 5} {stopwatch.Elapsed.TotalSeconds, 5:F1} s  {match.Value["FAILED ".Length..]}";
+        var line = $"{bug.Name, -40} {seed, 5} {stopwatch.Elapsed.TotalSeconds, 5:F1} s  {failure}";
         if (SimulationResult.RunSeed(seed, bug.FaultThemeName).Violation is { } violation)
         {
             return ReportFailure(output, bug, $"seed {seed} fails without the bug too: {violation.Message}");

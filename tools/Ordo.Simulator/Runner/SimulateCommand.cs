@@ -41,7 +41,14 @@ internal static class SimulateCommand
             {
                 var run = RunSeed(options, options.FirstSeed + (ulong)number, output);
                 totals.Add(run);
-                Volatile.Write(ref stop, stop || (options.StopsAtFirstFailure && run.Violation is not null));
+                if (
+                    options.StopsAtFirstFailure
+                    && run.Violation is { CheckerName: not SimulationResult.CoverageCheckerName }
+                )
+                {
+                    Volatile.Write(ref stop, true);
+                }
+
                 if (totals.TryClaimProgressReport())
                 {
                     Console.Error.WriteLine(totals.FormatProgress());

@@ -23,7 +23,7 @@ internal sealed record SimulateOptions
     /// <summary>Whether every seed writes its trace.</summary>
     public bool WritesTrace { get; init; }
 
-    /// <summary>Whether the first failure ends the run.</summary>
+    /// <summary>Whether the first violated invariant ends the run. A seed with too little coverage does not.</summary>
     public bool StopsAtFirstFailure { get; init; }
 
     /// <summary>Reads the command line; null and one line on what is wrong when it cannot be read.</summary>

@@ -1,19 +1,54 @@
+using System.ComponentModel.DataAnnotations;
+using Ordo.Server.Options;
+
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Which etcd orders, and how to speak to it.</summary>
-/// <param name="ServerAddresses">Its members, as <c>host:port</c>, or as addresses that begin with <c>https://</c>.</param>
-/// <param name="KeyPrefix">Below it lies everything that is Ordo's: each cluster needs its own.</param>
-/// <param name="MaxDatabaseBytes">How much etcd may hold before commands are refused.</param>
-/// <param name="UserAndPassword">A user of etcd as <c>name:password</c>; empty for none.</param>
-/// <param name="ServerCaFile">A file in PEM with the roots that certify etcd; empty for those of the system.</param>
-/// <param name="ClientCertificateFile">A file in PEM with the certificate that this member shows; empty for none.</param>
-/// <param name="ClientKeyFile">A file in PEM with the key of that.</param>
-internal sealed record EtcdBackendOptions(
-    IReadOnlyList<string> ServerAddresses,
-    string KeyPrefix = "ordo/",
-    long MaxDatabaseBytes = 1L << 30,
-    string UserAndPassword = "",
-    string ServerCaFile = "",
-    string ClientCertificateFile = "",
-    string ClientKeyFile = ""
-);
+/// <summary>The settings of the etcd log backend.</summary>
+internal sealed record EtcdBackendOptions
+{
+    /// <summary>The etcd servers, separated by commas: <c>host:port</c>, or <c>https://host:port</c> for TLS.</summary>
+    [Setting(SettingKeys.EtcdServers), EtcdServerList]
+    public string Servers { get; init; } = "";
+
+    /// <summary>The prefix of all keys of this cluster. Clusters that share an etcd need different prefixes.</summary>
+    [Setting(SettingKeys.EtcdPrefix), EtcdKeyPrefix]
+    public string KeyPrefix { get; init; } = "ordo/";
+
+    /// <summary>The size of etcd's database above which commands are rejected.</summary>
+    [Setting("etcd:maxBytes"), Range(16L << 20, 1L << 40, ErrorMessage = "{1} to {2} bytes")]
+    public long MaxDatabaseBytes { get; init; } = 1L << 30;
+
+    /// <summary>The etcd user as <c>name:password</c>. Empty if etcd requires no authentication.</summary>
+    [Setting(SettingKeys.EtcdUser, IsSecret = true), OptionalUserAndPassword]
+    public string UserAndPassword { get; init; } = "";
+
+    /// <summary>A PEM file with the CA certificates for etcd. Empty to use those of the operating system.</summary>
+    [Setting("etcd:ca")]
+    public string ServerCaFile { get; init; } = "";
+
+    /// <summary>A PEM file with the client certificate that this member presents to etcd. Empty for none.</summary>
+    [Setting("etcd:certificate")]
+    public string ClientCertificateFile { get; init; } = "";
+
+    /// <summary>A PEM file with the private key of the client certificate.</summary>
+    [Setting("etcd:key")]
+    public string ClientKeyFile { get; init; } = "";
+
+    /// <summary>The entries of <see cref="Servers"/>.</summary>
+    public IReadOnlyList<string> ServerAddresses => SplitServers(Servers);
+
+    public static string[] SplitServers(string servers) =>
+        servers.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+
+    /// <summary>Returns whether an entry is an HTTP or HTTPS address with an explicit port and no path.</summary>
+    public static bool IsValidServer(string server) =>
+        ParseServer(server) is { Scheme: "http" or "https", PathAndQuery: "/" } url
+        && server.EndsWith($":{url.Port}", StringComparison.Ordinal);
+
+    /// <summary>Returns the URL of an entry, or null if the entry is malformed.</summary>
+    public static Uri? ParseServer(string server)
+    {
+        var text = server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}";
+        return Uri.TryCreate(text, UriKind.Absolute, out var url) ? url : null;
+    }
+}

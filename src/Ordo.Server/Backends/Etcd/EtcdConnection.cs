@@ -14,22 +14,25 @@ namespace Ordo.Server.Backends.Etcd;
 internal sealed partial class EtcdConnection : IDisposable
 {
     private const int OutageThresholdMs = 3000; // Longer than an election of etcd takes by default.
+    private const long NoOutage = -1;
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2); // A call that its leader's death has lost is made again.
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly EtcdBackendOptions _options;
+    private readonly EtcdHealthTracker _health;
     private readonly ILogger _logger;
     private readonly CancellationToken _stopToken;
+    private readonly Lock _outageLock = new();
     private readonly GrpcChannel[] _channels;
     private readonly X509Certificate2? _clientCertificate;
     private ServerSelection _currentServer;
     private Metadata? _cachedRequestHeaders;
-    private Outage? _currentOutage;
+    private long _outageStartedAtMs = NoOutage;
     private (ulong Leader, ServerSelection? From) _lastLeaderSearch;
 
-    public EtcdConnection(EtcdBackendOptions options, ILogger log, CancellationToken stop)
+    public EtcdConnection(EtcdBackendOptions options, EtcdHealthTracker health, ILogger log, CancellationToken stop)
     {
-        (_options, _logger, _stopToken) = (options, log, stop);
+        (_options, _health, _logger, _stopToken) = (options, health, log, stop);
         try
         {
             _clientCertificate =
@@ -66,9 +69,6 @@ internal sealed partial class EtcdConnection : IDisposable
     }
 
     public string DisplayName => $"etcd at {string.Join(", ", _options.ServerAddresses)}";
-
-    /// <summary>What to tell callers while no majority of etcd has answered for some seconds; else null.</summary>
-    public string? OutageMessage => _currentOutage is { ExceedsDurationThreshold: true } outage ? outage.Message : null;
 
     /// <summary>Whether etcd has no room for a write.</summary>
     public static bool IsNoSpaceError(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;
@@ -215,11 +215,7 @@ internal sealed partial class EtcdConnection : IDisposable
                     _stopToken
                 )
             );
-            if (Interlocked.Exchange(ref _currentOutage, null) is { IsLogged: true })
-            {
-                LogOutageEnded(DisplayName);
-            }
-
+            RecordSuccess();
             return response;
         }
         catch (RpcException failure) when (IsTransient(failure))
@@ -236,19 +232,44 @@ internal sealed partial class EtcdConnection : IDisposable
         }
     }
 
+    private void RecordSuccess()
+    {
+        if (Volatile.Read(ref _outageStartedAtMs) == NoOutage)
+        {
+            return;
+        }
+
+        lock (_outageLock)
+        {
+            _outageStartedAtMs = NoOutage;
+            if (_health.Clear(EtcdProblem.Unreachable))
+            {
+                LogOutageEnded(DisplayName);
+            }
+        }
+    }
+
+    /// <summary>Reports etcd as unreachable once all calls have failed for longer than an election takes.</summary>
     private void RecordOutage(Status failure, long startedAtMs)
     {
         var reason = failure.StatusCode is StatusCode.DeadlineExceeded or StatusCode.Cancelled
             ? "no answer in time"
             : failure.DebugException?.GetBaseException().Message ?? failure.Detail;
-        var message =
-            $"No {DisplayName} orders anything ({reason.TrimEnd('.')}). See whether a majority of its servers runs, and whether etcd:servers is right: with https:// for TLS.";
-        var previous = _currentOutage;
-        var outage = new Outage(previous?.StartedAtMs ?? startedAtMs, message);
-        _currentOutage = outage = outage with { IsLogged = outage.ExceedsDurationThreshold };
-        if (outage.IsLogged && previous is not { IsLogged: true })
+        lock (_outageLock)
         {
-            LogOutage(message);
+            if (_outageStartedAtMs == NoOutage)
+            {
+                _outageStartedAtMs = startedAtMs;
+            }
+
+            if (Environment.TickCount64 - _outageStartedAtMs >= OutageThresholdMs)
+            {
+                _health.Set(
+                    EtcdProblem.Unreachable,
+                    $"{DisplayName} is unavailable ({reason.TrimEnd('.')}). Check whether a quorum of its servers is "
+                        + "running, and whether etcd:servers is right. With TLS, its addresses begin with https://."
+                );
+            }
         }
     }
 
@@ -332,9 +353,6 @@ internal sealed partial class EtcdConnection : IDisposable
         };
     }
 
-    [LoggerMessage(EventId = 60, Level = LogLevel.Warning, Message = "{Message} This member goes on asking.")]
-    private partial void LogOutage(string message);
-
     [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "{Name} answers again.")]
     private partial void LogOutageEnded(string name);
 
@@ -344,9 +362,4 @@ internal sealed partial class EtcdConnection : IDisposable
         CallInvoker Invoker,
         CancellationTokenSource ServerSwitchedTokenSource
     );
-
-    private sealed record Outage(long StartedAtMs, string Message, bool IsLogged = false)
-    {
-        public bool ExceedsDurationThreshold => Environment.TickCount64 - StartedAtMs >= OutageThresholdMs;
-    }
 }

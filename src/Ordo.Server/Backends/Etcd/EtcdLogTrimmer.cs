@@ -1,4 +1,3 @@
-using Ordo.Replication;
 using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
@@ -6,7 +5,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// <summary>Takes out of the log what the snapshots of all members cover.</summary>
 internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext context)
 {
-    private long _trimmedUpToRevision = EtcdLeaderAdapter.RestoredStateRevision;
+    private long _trimmedUpToRevision = EtcdSequencer.RestoredStateRevision;
 
     /// <summary>Tells up to which revision this member's snapshot goes.</summary>
     public Task PublishSnapshotRevisionAsync(EtcdReadResult result, long snapshotRevision) =>
@@ -19,11 +18,9 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
 
     public async Task TrimAsync(EtcdReadResult result)
     {
-        var floor = context
-            .LocalHandshake.SenderConfiguration!.Members.Where(entry =>
-                entry.Id != BootstrapMachine.ExternalBackendMemberId
-            )
-            .Min(entry => result[$"covered/{entry.Id}"]?.ValueAsNumber ?? 0);
+        var floor = context.LocalHandshake.SenderConfiguration!.Members.Min(entry =>
+            result[$"covered/{entry.Id}"]?.ValueAsNumber ?? 0
+        );
 
         // The floor rises before anything is gone, and whoever has slept does not set it back.
         if (

@@ -16,6 +16,12 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 {
     private const string LastBatchMarkerFileName = "etcd"; // The newest batch that the member had, which may be newer than its snapshot.
 
+    /// <summary>The key that holds <see cref="FormatVersion"/>. It is written when a cluster is bootstrapped.</summary>
+    private const string FormatKey = "format";
+
+    /// <summary>The version of all keys and values below a prefix. Version 1 had no <see cref="FormatKey"/>.</summary>
+    private const long FormatVersion = 2;
+
     private readonly Lock _markerFileLock = new();
     private readonly Handshake _ownHandshake = context.LocalHandshake;
     private readonly long _recoveredClusterTimeMs = context.RecoveredState.StateMachineState.ClusterTimeMs;
@@ -36,9 +42,9 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
     public async Task<string?> TryEnrollAsync(long revision, bool bootstrap)
     {
         var lastBatch = AtomicFile.TryLoad(context.Disk, LastBatchMarkerFileName);
-        var isRestored = revision == EtcdLeaderAdapter.RestoredStateRevision;
+        var isRestored = revision == EtcdSequencer.RestoredStateRevision;
         EtcdReadResult result;
-        while ((result = await keys.ReadAsync(DirectoryIdKey, IncarnationKey, "members/"))[DirectoryIdKey] is null)
+        while ((result = await ReadEnrollmentAsync())[DirectoryIdKey] is null)
         {
             if (lastBatch is not null)
             {
@@ -59,7 +65,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                         + "whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.";
                 }
 
-                if (await context.CheckPeersBeforeBootstrap() is { } reason)
+                if (await EtcdPeerProbe.FindObstacleToBootstrapAsync(context) is { } reason)
                 {
                     if ((await keys.ReadAsync("members/")).GetKeyValuesWithPrefix("members/").Any())
                     {
@@ -79,6 +85,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
                     ? []
                     :
                     [
+                        keys.CreatePutOp(FormatKey, FormatVersion),
                         keys.CreatePutOp("floor", revision),
                         keys.CreatePutOp(
                             "clock",
@@ -197,6 +204,23 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         {
             throw error;
         }
+    }
+
+    /// <exception cref="MemberInvariantException">The prefix holds a cluster in another format.</exception>
+    private async Task<EtcdReadResult> ReadEnrollmentAsync()
+    {
+        var result = await keys.ReadAsync(FormatKey, DirectoryIdKey, IncarnationKey, "members/");
+        var version = result[FormatKey]?.ValueAsNumber ?? 1;
+        if (version != FormatVersion && result.GetKeyValuesWithPrefix("members/").Any())
+        {
+            throw new MemberInvariantException(
+                $"The keys below '{keys.KeyPrefix}' in etcd have format {version}, which another version of Ordo wrote. "
+                    + $"This version reads only format {FormatVersion} and has changed nothing. Run that version on this "
+                    + "prefix, or use another prefix (etcd:prefix)."
+            );
+        }
+
+        return result;
     }
 
     private MemberInvariantException? FindReportedDataLoss(EtcdReadResult result) =>

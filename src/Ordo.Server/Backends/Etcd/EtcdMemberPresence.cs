@@ -15,16 +15,13 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
     private readonly Dictionary<string, long> _seenHandshakeRevisionByKey = [];
     private long _leaseId;
 
-    /// <summary>What the member said last of itself.</summary>
-    public MemberStatus? LocalStatus { get; set; }
-
     /// <summary>Gives the member what the others say, as if it were connected to them.</summary>
     public void PostPeerStatusToMember(EtcdReadResult result)
     {
         foreach (
             var peer in context
                 .LocalHandshake.SenderConfiguration!.Members.Select(entry => entry.Id)
-                .Where(id => id != _selfId && id != BootstrapMachine.ExternalBackendMemberId)
+                .Where(id => id != _selfId)
         )
         {
             if (
@@ -33,7 +30,9 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
             )
             {
                 _seenHandshakeRevisionByKey[handshake.RelativeKey] = handshake.ModRevision;
-                context.PostInput(new HandshakeReceivedInput(handshake.ValueAsHandshake));
+                var received = handshake.ValueAsHandshake;
+                context.PeerLinks.RecordReceivedHandshake(received); // The cluster status shows its version.
+                context.PostInput(new HandshakeReceivedInput(received));
             }
 
             context.PostInput(
@@ -47,7 +46,7 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
     /// <summary>
     /// Shows that the member runs, and gives whether it makes the age. Two that do so for a moment do no harm.
     /// </summary>
-    public async Task<bool> PublishStatusAndTryClaimClockAsync(EtcdReadResult result)
+    public async Task<bool> PublishStatusAndTryClaimClockAsync(EtcdReadResult result, MemberStatus? status)
     {
         try
         {
@@ -66,7 +65,7 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
 
             var published = result[$"status/{_selfId}"];
             if (
-                LocalStatus is { } status
+                status is not null
                 && (
                     published?.LeaseId != _leaseId
                     || published.DecodeMessage<MemberStatus>().AppliedIndex != status.AppliedIndex

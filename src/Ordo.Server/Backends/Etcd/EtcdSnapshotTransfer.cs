@@ -1,5 +1,4 @@
 using Ordo.Primitives;
-using Ordo.Raft;
 using Ordo.Replication;
 using Ordo.Server.Runtime;
 using Ordo.Storage;
@@ -11,7 +10,7 @@ namespace Ordo.Server.Backends.Etcd;
 /// </summary>
 internal sealed class EtcdSnapshotTransfer(
     PrefixedEtcdStore keys,
-    SynchronizedEtcdLeaderAdapter etcdLeader,
+    SynchronizedEtcdSequencer sequencer,
     LogBackendContext context
 )
 {
@@ -24,7 +23,7 @@ internal sealed class EtcdSnapshotTransfer(
     /// </summary>
     public Task PublishRevisionAndClearRequestAsync() =>
         keys.WriteAsync(
-            keys.CreatePutOp($"covered/{_selfId}", etcdLeader.Query(leader => leader.SnapshotRevision)),
+            keys.CreatePutOp($"covered/{_selfId}", sequencer.Query(log => log.SnapshotRevision)),
             keys.CreateDeleteOp(SnapshotRequestKey),
             keys.CreateDeleteOp($"snapshot/{_selfId}/")
         );
@@ -38,7 +37,7 @@ internal sealed class EtcdSnapshotTransfer(
             || !await TryDownloadAndInstallAsync(sender)
         )
         {
-            await Task.Delay(EtcdBackend.MaintenanceInterval, stop);
+            await Task.Delay(EtcdDriver.MaintenanceInterval, stop);
         }
 
         await PublishRevisionAndClearRequestAsync();
@@ -50,7 +49,7 @@ internal sealed class EtcdSnapshotTransfer(
     {
         foreach (var request in result.GetKeyValuesWithPrefix("wanted/").Where(request => request.Value.IsEmpty))
         {
-            if (etcdLeader.Query(leader => leader.SnapshotRevision) < result.LogStartRevision)
+            if (sequencer.Query(log => log.SnapshotRevision) < result.LogStartRevision)
             {
                 context.PostInput(new SnapshotDueInput()); // It is lent the next time.
                 return;
@@ -78,7 +77,7 @@ internal sealed class EtcdSnapshotTransfer(
                 return false;
             }
 
-            var chunk = stored.DecodeMessage<SnapshotChunk>();
+            var chunk = stored.ValueAsSnapshotPart;
             if (chunk.Bytes.IsEmpty)
             {
                 throw new MemberInvariantException(
@@ -86,9 +85,9 @@ internal sealed class EtcdSnapshotTransfer(
                 );
             }
 
-            etcdLeader.UpdateAndPostMessages(leader => leader.QueueSnapshotChunkToMember(chunk));
+            sequencer.Update(log => log.DeliverSnapshotPart(chunk));
             offset = offset + chunk.Bytes.Length < chunk.TotalBytes ? offset + chunk.Bytes.Length : long.MaxValue;
-            if (!await etcdLeader.WaitUntilAsync(leader => leader.AcknowledgedSnapshotBytes >= offset))
+            if (!await sequencer.WaitUntilAsync(log => log.AcknowledgedSnapshotBytes >= offset))
             {
                 return false;
             }
@@ -107,16 +106,7 @@ internal sealed class EtcdSnapshotTransfer(
             await keys.WriteAsync(
                 keys.CreatePutOp(
                     $"{chunkPrefix}{part.Offset:x16}",
-                    EtcdKeyValue.EncodeMessage(
-                        new SnapshotChunk(
-                            part.Term,
-                            part.Index,
-                            part.Term,
-                            part.Offset,
-                            part.TotalBytes,
-                            fits ? part.Bytes : default
-                        )
-                    )
+                    EtcdKeyValue.EncodeSnapshotPart(fits ? part : part with { Bytes = default })
                 )
             );
             if (!fits)

@@ -54,7 +54,7 @@ internal sealed class PeerLinks(
         foreach (
             var (member, peerAddress) in configuration is null
                 ? configured.Select(member => (new MemberId(member.Id), ""))
-                : GetPeersToDial(configuration)
+                : configuration.GetPeersOf(self).Select(entry => (entry.Id, entry.PeerAddress))
         )
         {
             var endpoints = GetEndpoints(member.Value, peerAddress);
@@ -107,15 +107,6 @@ internal sealed class PeerLinks(
         }
 
         await Task.WhenAll(_linkDisposalTasks);
-    }
-
-    /// <summary>Learners need nothing of each other.</summary>
-    private IEnumerable<(MemberId Member, string PeerAddress)> GetPeersToDial(ClusterConfiguration configuration)
-    {
-        var isLearner = configuration[self.Value] is { ShouldBeVoter: false };
-        return configuration
-            .Members.Where(entry => !isLearner || entry.ShouldBeVoter)
-            .Select(entry => (entry.Id, entry.PeerAddress));
     }
 
     private List<DnsEndPoint> GetEndpoints(int member, string peerAddress)

@@ -39,6 +39,14 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
         }
     }
 
+    internal static void WriteOptional(ByteWriter writer, NumberTemplate? template)
+    {
+        writer.WriteBool(template is not null);
+        template?.WriteTo(writer);
+    }
+
+    internal static NumberTemplate? ReadOptional(ref ByteReader reader) => reader.ReadBool() ? Read(ref reader) : null;
+
     internal void WriteTo(ByteWriter writer)
     {
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);

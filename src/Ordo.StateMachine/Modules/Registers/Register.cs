@@ -93,7 +93,7 @@ internal sealed class Register(
         quotas.AddUsage(
             QuotaResource.Registers,
             period.OwnerUserId,
-            MemoryFootprint.ForRegisterPeriod(Row.RegisterName.Length)
+            RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length)
         );
         return added;
     }
@@ -195,7 +195,7 @@ internal sealed class Register(
         quotas.AddUsage(
             QuotaResource.Registers,
             number.OwnerUserId,
-            MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
+            RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
         );
     }
 
@@ -254,7 +254,7 @@ internal sealed class Register(
             quotas.SubtractUsage(
                 QuotaResource.Registers,
                 number.OwnerUserId,
-                MemoryFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
+                RegisterFootprint.ForIssuedNumbers(1, number.IdempotencyKey.Length)
             );
             period.IssuedNumbers.RemoveFirst();
             firstRetainedId++;
@@ -287,7 +287,7 @@ internal sealed class Register(
             quotas.SubtractUsage(
                 QuotaResource.Registers,
                 period.Row.OwnerUserId,
-                MemoryFootprint.ForRegisterPeriod(Row.RegisterName.Length)
+                RegisterFootprint.ForRegisterPeriod(Row.RegisterName.Length)
             );
         }
 
@@ -298,14 +298,14 @@ internal sealed class Register(
         }
 
         contentHash.Remove(Row);
-        quotas.SubtractUsage(QuotaResource.Registers, owner, MemoryFootprint.ForRegister(Row.RegisterName.Length));
+        quotas.SubtractUsage(QuotaResource.Registers, owner, RegisterFootprint.ForRegister(Row.RegisterName.Length));
     }
 
     private static QuotaUsage GetMemoryFootprint(NumberFormatRow format) =>
-        MemoryFootprint.ForNumberFormat(format.RegisterName.Length, format.FormatPattern.Length);
+        RegisterFootprint.ForNumberFormat(format.RegisterName.Length, format.FormatPattern.Length);
 
     private static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
-        MemoryFootprint.ForVoidedNumber(voidRow.RegisterName.Length, voidRow.Reason.Length);
+        RegisterFootprint.ForVoidedNumber(voidRow.RegisterName.Length, voidRow.Reason.Length);
 
     /// <summary>Reads a number as it is printed, and a date whose documents have such numbers.</summary>
     public bool TryParseNumber(string text, out DateOnly date, out long id)

@@ -14,28 +14,7 @@ public abstract record RegisterCommand(string RegisterName) : Command
 
     private const int MaxVoidReasonLength = 500;
 
-    /// <summary>Reads one of these commands but for <see cref="IssueNumbersCommand"/>, which is read in place.</summary>
-    internal static RegisterCommand Read(CommandKind kind, scoped ref ByteReader reader)
-    {
-        var name = reader.ReadString();
-        RegisterCommand? command = kind switch
-        {
-            CommandKind.CreateRegister => CreateRegisterCommand.Read(name, ref reader),
-            CommandKind.SetFormat => new SetFormatCommand(name, reader.ReadString()),
-            CommandKind.VoidNumber => new VoidNumberCommand(name, reader.ReadString(), reader.ReadString()),
-            CommandKind.ClosePeriod => new ClosePeriodCommand(name, reader.ReadString(), reader.ReadBool()),
-            CommandKind.ArchiveNumbers => new ArchiveNumbersCommand(name, reader.ReadString(), reader.ReadVarUInt64()),
-            _ => null,
-        };
-        if (command is null || reader.HasFailed || command.Validate() is not null)
-        {
-            reader.MarkFailed();
-        }
-
-        return command ?? new SetFormatCommand(name, "");
-    }
-
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(RegisterName);
+    public override string TargetName => RegisterName;
 
     private protected static string? ValidateVoidReason(string? reason) =>
         reason is { Length: > 0 and <= MaxVoidReasonLength }
@@ -61,7 +40,8 @@ public sealed record CreateRegisterCommand(
 {
     private const int MaxPeriodStartIdCount = 1000;
 
-    internal override CommandKind Kind => CommandKind.CreateRegister;
+    internal static CommandDefinition<CreateRegisterCommand> Definition { get; } =
+        new(kind: 80, Permission.Write, Read);
 
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
@@ -76,9 +56,10 @@ public sealed record CreateRegisterCommand(
             : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         );
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        base.WriteFields(writer);
         writer.WriteString(FormatPattern);
         writer.WriteByte((byte)PeriodRule.Kind);
         writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
@@ -98,7 +79,7 @@ public sealed record CreateRegisterCommand(
         }
     }
 
-    internal static CreateRegisterCommand Read(string name, scoped ref ByteReader reader)
+    private static CreateRegisterCommand Read(string name, ref ByteReader reader)
     {
         var command = new CreateRegisterCommand(
             name,
@@ -130,25 +111,29 @@ public sealed record CreateRegisterCommand(
             : $"'{start.Key}' is no period of these numbers; such as {PeriodRule.GetPeriodName(PeriodRule.GetPeriodStartDate(new DateOnly(2026, 12, 31)))}.";
 }
 
-/// <summary>Has numbers printed in another way, from the first period on in which none was given.</summary>
+/// <summary>Changes the format, starting with the first period after those that have valid numbers.</summary>
 public sealed record SetFormatCommand(string RegisterName, string FormatPattern) : RegisterCommand(RegisterName)
 {
-    internal override CommandKind Kind => CommandKind.SetFormat;
+    internal static CommandDefinition<SetFormatCommand> Definition { get; } =
+        new(kind: 81, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()));
 
     // Whether it tells the periods apart depends on the register.
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
         ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        base.WriteFields(writer);
         writer.WriteString(FormatPattern);
     }
 }
 
-/// <summary>Gives the next numbers to documents of one date, all or none. With a key the same request is executed once
-/// (INVARIANTS 14).</summary>
+/// <summary>
+/// Issues the next numbers for documents of one date, either all or none. The payload of a success is <see
+/// cref="IssuedIds"/>.
+/// </summary>
 public sealed record IssueNumbersCommand(
     string RegisterName,
     DateOnly DocumentDate,
@@ -156,7 +141,13 @@ public sealed record IssueNumbersCommand(
     string? IdempotencyKey = null
 ) : RegisterCommand(RegisterName)
 {
-    internal override CommandKind Kind => CommandKind.IssueNumbers;
+    internal static CommandDefinition<IssueNumbersCommand> Definition { get; } =
+        new(kind: 82, Permission.Write, static (name, ref reader) =>
+            IssueNumbersFields.Read(ref reader).ToCommand(name)
+        )
+        {
+            ValidateInPlace = IssueNumbersFields.IsValid,
+        };
 
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
@@ -168,9 +159,10 @@ public sealed record IssueNumbersCommand(
         )
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        base.WriteFields(writer);
         writer.WriteVarUInt64((ulong)DocumentDate.DayNumber);
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteString(IdempotencyKey ?? "");
@@ -182,7 +174,10 @@ public sealed record IssueNumbersCommand(
 public sealed record VoidNumberCommand(string RegisterName, string FormattedNumberOrId, string Reason)
     : RegisterCommand(RegisterName)
 {
-    internal override CommandKind Kind => CommandKind.VoidNumber;
+    internal static CommandDefinition<VoidNumberCommand> Definition { get; } =
+        new(kind: 83, Permission.Write, static (name, ref reader) =>
+            new(name, reader.ReadString(), reader.ReadString())
+        );
 
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
@@ -193,19 +188,21 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
         )
         ?? ValidateVoidReason(Reason);
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        base.WriteFields(writer);
         writer.WriteString(FormattedNumberOrId);
         writer.WriteString(Reason);
     }
 }
 
-/// <summary>Ends a period: no number is given in it any more. Or opens it again.</summary>
+/// <summary>Closes a period, so that it issues no more numbers, or reopens it.</summary>
 public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, bool IsClosed = true)
     : RegisterCommand(RegisterName)
 {
-    internal override CommandKind Kind => CommandKind.ClosePeriod;
+    internal static CommandDefinition<ClosePeriodCommand> Definition { get; } =
+        new(kind: 84, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString(), reader.ReadBool()));
 
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
@@ -215,9 +212,10 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
                 : "Say which period, such as 2026."
         );
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        base.WriteFields(writer);
         writer.WriteString(PeriodName);
         writer.WriteBool(IsClosed);
     }
@@ -230,58 +228,53 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
 public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodName, ulong ArchivedUpToLogPosition)
     : RegisterCommand(RegisterName)
 {
-    internal override CommandKind Kind => CommandKind.ArchiveNumbers;
+    internal static CommandDefinition<ArchiveNumbersCommand> Definition { get; } =
+        new(kind: 85, Permission.Admin, static (name, ref reader) =>
+            new(name, reader.ReadString(), reader.ReadVarUInt64())
+        );
 
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
         ?? (PeriodName is { Length: <= NumberFormat.MaxPatternLength } ? null : "Say which period, such as 2026.");
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        base.WriteFields(writer);
         writer.WriteString(PeriodName);
         writer.WriteVarUInt64(ArchivedUpToLogPosition);
     }
 }
 
 /// <summary>The fields of an <see cref="IssueNumbersCommand"/>, read in place.</summary>
-internal ref struct IssueNumbersCommandFields
+internal readonly ref struct IssueNumbersFields
 {
-    public ReadOnlySpan<byte> RegisterName { get; private set; }
+    public DateOnly DocumentDate { get; private init; }
 
-    public DateOnly DocumentDate { get; private set; }
+    public int Count { get; private init; }
 
-    public int Count { get; private set; }
+    /// <summary>Empty if the request has no key.</summary>
+    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
-    public ReadOnlySpan<byte> IdempotencyKey { get; private set; }
-
-    public static IssueNumbersCommandFields Read(scoped ref ByteReader reader)
-    {
-        var request = new IssueNumbersCommandFields
+    public static IssueNumbersFields Read(scoped ref ByteReader reader) =>
+        new()
         {
-            RegisterName = reader.ReadLengthPrefixedBytes(),
             DocumentDate = NumberFormatRow.ReadDate(ref reader),
             Count = reader.ReadBoundedVarInt32(RegisterCommand.MaxNumbersPerCommand),
             IdempotencyKey = reader.ReadLengthPrefixedBytes(),
         };
-        if (
-            !ResourceNameRules.IsValid(request.RegisterName)
-            || PeriodRule.ValidateDate(request.DocumentDate) is not null
-            || request.Count == 0
-            || !(request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey))
-        )
-        {
-            reader.MarkFailed();
-        }
 
-        return request;
+    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
+    {
+        var reader = new ByteReader(fields);
+        var request = Read(ref reader);
+        return reader.IsFullyConsumed
+            && ResourceNameRules.IsValid(name)
+            && PeriodRule.ValidateDate(request.DocumentDate) is null
+            && request.Count > 0
+            && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
     }
 
-    public readonly IssueNumbersCommand ToCommand() =>
-        new(
-            Encoding.ASCII.GetString(RegisterName),
-            DocumentDate,
-            Count,
-            IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey)
-        );
+    public IssueNumbersCommand ToCommand(string name) =>
+        new(name, DocumentDate, Count, IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey));
 }

@@ -11,7 +11,7 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.Register);
+        writer.WriteByte((byte)RegisterRecordKind.Register);
         writer.WriteString(RegisterName);
         writer.WriteByte((byte)PeriodRule.Kind);
         writer.WriteVarUInt64((ulong)PeriodRule.YearStartMonthDay);
@@ -44,7 +44,7 @@ internal readonly record struct NumberFormatRow(
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.NumberFormat);
+        writer.WriteByte((byte)RegisterRecordKind.NumberFormat);
         writer.WriteString(RegisterName);
         writer.WriteVarUInt64((ulong)EffectiveFromDate.DayNumber);
         writer.WriteString(FormatPattern);
@@ -79,7 +79,7 @@ internal readonly record struct PeriodRow(
 
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.RegisterPeriod);
+        writer.WriteByte((byte)RegisterRecordKind.RegisterPeriod);
         writer.WriteByte((byte)RegisterName.Length);
         Encoding.ASCII.GetBytes(RegisterName, writer.AppendSpan(RegisterName.Length));
         writer.WriteUInt32((uint)PeriodStartDate.DayNumber);
@@ -155,7 +155,7 @@ internal readonly record struct VoidedNumberRow(
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.VoidedNumber);
+        writer.WriteByte((byte)RegisterRecordKind.VoidedNumber);
         writer.WriteString(RegisterName);
         writer.WriteVarUInt64((ulong)PeriodStartDate.DayNumber);
         writer.WriteVarUInt64((ulong)NumberId);
@@ -212,7 +212,7 @@ internal readonly ref struct IssuedNumberRow
     )
     {
         writer.Clear();
-        writer.WriteByte((byte)RecordKind.IssuedNumber);
+        writer.WriteByte((byte)RegisterRecordKind.IssuedNumber);
         writer.WriteVarUInt64(position);
         writer.WriteVarUInt64((ulong)date.DayNumber);
         writer.WriteVarUInt64((ulong)timeMs);

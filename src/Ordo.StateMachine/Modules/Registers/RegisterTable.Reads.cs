@@ -5,10 +5,9 @@ using System.Text;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What people ask registers.</summary>
-public sealed partial class RegisterTable
+// The reads of registers.
+internal sealed partial class RegisterTable
 {
-    /// <summary>Describes the register of a sequence; null when it has none.</summary>
     public RegisterDescription? DescribeRegister(string name) =>
         _sequences.Find(name)?.NumberRegister is { } register
             ? new RegisterDescription(
@@ -28,12 +27,6 @@ public sealed partial class RegisterTable
             )
             : null;
 
-    /// <summary>Reads some of the numbers that a question is for, as they were at one position. Without a page, the
-    /// status says why.</summary>
-    /// <param name="cursor">
-    /// Where the page before ended; the default for the first one, which decides about the position.
-    /// </param>
-    /// <param name="limit">The most numbers to look at: a page may be empty, and not the last one.</param>
     public (CommandStatus Status, RegisterPage? Page) ReadPage(
         string name,
         RegisterQuery query,
@@ -44,7 +37,10 @@ public sealed partial class RegisterTable
     {
         if (_sequences.Find(name) is not { NumberRegister: { } register })
         {
-            return (_sequences.Find(name) is null ? CommandStatus.NotFound : CommandStatus.RegisterNotFound, null);
+            return (
+                _sequences.Find(name) is null ? CommandStatus.SequenceNotFound : CommandStatus.RegisterNotFound,
+                null
+            );
         }
 
         if (query.PeriodName.Length > 0 && !register.Row.PeriodRule.TryParsePeriodName(query.PeriodName, out _))

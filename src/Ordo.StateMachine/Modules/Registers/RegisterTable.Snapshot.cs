@@ -5,64 +5,77 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Registers to an image, and back.</summary>
-public sealed partial class RegisterTable
+// The snapshot section of registers.
+internal sealed partial class RegisterTable
 {
-    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
         var registers = _sequences.All.Select(static sequence => sequence.NumberRegister).OfType<Register>().ToList();
         if (registers.Count > 0)
         {
-            sections.Add(new RegistersSnapshotSection(registers));
+            parts.Add(new RegistersSnapshotPart(registers));
         }
     }
 
-    bool? IStateMachineModule.TryLoadSnapshotRecord(
-        RecordKind kind,
+    /// <summary>The kinds ascend, except that each period is followed by its own numbers.</summary>
+    public override bool CanRecordFollow(byte previousKind, byte kind) =>
+        kind >= previousKind
+        || ((RegisterRecordKind)previousKind, (RegisterRecordKind)kind)
+            is (RegisterRecordKind.IssuedNumber, RegisterRecordKind.RegisterPeriod);
+
+    public override bool TryLoadRecord(
+        byte kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
         CommandContext context
     )
     {
-        switch (kind)
+        switch ((RegisterRecordKind)kind)
         {
-            case RecordKind.Register:
+            case RegisterRecordKind.Register:
                 return RegisterRow.Read(ref fields) is var register
                     && !fields.HasFailed
                     && TryLoadSnapshotRow(register);
-            case RecordKind.NumberFormat:
+            case RegisterRecordKind.NumberFormat:
                 return NumberFormatRow.Read(ref fields) is var format
                     && !fields.HasFailed
                     && TryLoadSnapshotRow(format);
-            case RecordKind.RegisterPeriod:
+            case RegisterRecordKind.RegisterPeriod:
                 return PeriodRow.Read(ref fields) is var period && !fields.HasFailed && TryLoadSnapshotRow(period);
-            case RecordKind.IssuedNumber:
+            case RegisterRecordKind.IssuedNumber:
                 fields.ReadBytes(fields.RemainingBytes);
                 return IssuedNumberRow.TryRead(record, out _) && TryLoadIssuedNumber(record);
-            case RecordKind.VoidedNumber:
+            case RegisterRecordKind.VoidedNumber:
                 return VoidedNumberRow.Read(ref fields) is var voidRow
                     && !fields.HasFailed
                     && TryLoadSnapshotRow(voidRow);
             default:
-                return null;
+                return false;
         }
     }
 
-    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
     {
-        result = default;
         if (
             command is not IssueNumbersCommand { IdempotencyKey: { } key } issue
-            || !_sequences.TryFindIdempotencyRecord(issue.RegisterName, key, timeMs, out var sequence, out var record)
+            || !_sequences.TryFindIdempotencyRecord(
+                issue.RegisterName,
+                key,
+                clusterTimeMs,
+                out var sequence,
+                out var record
+            )
             || sequence.NumberRegister is not { } register
-            || record.ReadFields().Request.IdCount != issue.Count
+            || record.ReadSequenceFields().Request.IdCount != issue.Count
         )
         {
-            return false;
+            return null;
         }
 
-        result = CreateReplayedResult(register, record, issue.Count) with { IsReplayedByIdempotencyKey = false };
-        return true;
+        return CreateReplayedResult(register, record, issue.Count) with
+        {
+            Replay = ReplaySource.None,
+        };
     }
 
     private Register AddRegister(Sequence sequence, RegisterRow row)
@@ -78,7 +91,7 @@ public sealed partial class RegisterTable
         _quotas.AddUsage(
             QuotaResource.Registers,
             sequence.Row.OwnerUserId,
-            MemoryFootprint.ForRegister(row.RegisterName.Length)
+            RegisterFootprint.ForRegister(row.RegisterName.Length)
         );
         return sequence.NumberRegister;
     }
@@ -151,14 +164,14 @@ public sealed partial class RegisterTable
     }
 
     /// <summary>All registers at one position. Rows are copies, numbers are shared.</summary>
-    private sealed class RegistersSnapshotSection : ISnapshotSection
+    private sealed class RegistersSnapshotPart : ISnapshotPart
     {
         private readonly RegisterRow[] _registers;
         private readonly NumberFormatRow[] _formats;
         private readonly (PeriodRow Row, ulong HashSeed, RecordLog.RecordLogSnapshot Numbers)[] _periods;
         private readonly VoidedNumberRow[] _voidedNumbers;
 
-        public RegistersSnapshotSection(List<Register> registers)
+        public RegistersSnapshotPart(List<Register> registers)
         {
             registers.Sort(static (x, y) => string.CompareOrdinal(x.Row.RegisterName, y.Row.RegisterName));
             _registers = [.. registers.Select(static register => register.Row)];
@@ -176,8 +189,6 @@ public sealed partial class RegisterTable
                     .SelectMany(static period => period.VoidedNumbers),
             ];
         }
-
-        public RecordKind FirstRecordKind => RecordKind.Register;
 
         public void WriteTo(StateSnapshotWriter writer)
         {

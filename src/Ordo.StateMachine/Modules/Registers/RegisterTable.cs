@@ -1,13 +1,14 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
+using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The registers of all sequences that have one: numbers as people print them, and what became of each.
+/// The module for registers, which record the formatted numbers that a sequence has issued or voided.
 /// </summary>
-public sealed partial class RegisterTable : IStateMachineModule
+internal sealed partial class RegisterTable : StateModule, IRegistersView
 {
     private static readonly Dictionary<string, long> NoPeriodStartIds = [];
 
@@ -19,60 +20,59 @@ public sealed partial class RegisterTable : IStateMachineModule
     private Register? _lastLoadedRegister;
     private Period? _lastLoadedPeriod;
 
-    internal RegisterTable(
-        IncrementalStateHash contentHash,
-        StateLimits limits,
-        QuotaTable quotas,
-        IdempotencyKeyStore keys,
-        SequenceTable sequences
-    ) =>
-        (_contentHash, _limits, _quotas, _idempotencyKeys, _sequences) = (contentHash, limits, quotas, keys, sequences);
-
-    /// <summary>How many numbers all registers hold that are not archived.</summary>
-    public int RetainedNumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).RecordCount;
-
-    void IStateMachineModule.RemoveExpired(long timeMs) { }
-
-    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    public RegisterTable(ModuleServices services, SequenceTable sequences)
     {
-        var fields = command.FieldReader;
-        var wallClockMs = command.Header.WallClockMs.GetValueOrDefault();
-        if (command.Kind == CommandKind.IssueNumbers)
-        {
-            return IssueNumbers(IssueNumbersCommandFields.Read(ref fields), wallClockMs, context);
-        }
-
-        if (command.Kind == CommandKind.ReleaseRegisterFence)
-        {
-            return CommandResult.FromStatus(
-                ReleaseRestoreFence(ReleaseFenceCommand.ReadWithLastUsedNumbers(ref fields), context)
-            );
-        }
-
-        var request = RegisterCommand.Read(command.Kind, ref fields);
-        if (request is CreateRegisterCommand create)
-        {
-            return CreateRegister(create, context);
-        }
-
-        return _sequences.Find(request.RegisterName) is not { } sequence
-                ? CommandResult.FromStatus(CommandStatus.NotFound)
-            : sequence.NumberRegister is not { } register ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
-            : request switch
-            {
-                SetFormatCommand set => SetFormat(register, set.FormatPattern, context),
-                VoidNumberCommand voidCommand => VoidNumber(sequence, register, voidCommand, context, wallClockMs),
-                ClosePeriodCommand close => CloseOrReopenPeriod(register, close, context, wallClockMs),
-                _ => RemoveArchivedNumbers(register, (ArchiveNumbersCommand)request),
-            };
+        (_contentHash, _limits, _quotas, _idempotencyKeys) = services;
+        _sequences = sequences;
+        sequences.Registers = this;
     }
 
-    /// <summary>
-    /// Gives the next numbers of the date's period, or what the key got before. A refused request changes nothing.
-    /// </summary>
-    private CommandResult IssueNumbers(in IssueNumbersCommandFields request, long wallClockMs, CommandContext context)
+    public override string SectionName => "registers";
+
+    public int RetainedNumberCount => (int)_quotas.GetUsage(QuotaResource.Registers).RecordCount;
+
+    public override void Register(ModuleRegistry registry)
     {
-        var sequence = _sequences.Find(request.RegisterName);
+        registry.AddInPlaceCommand(IssueNumbersCommand.Definition, IssueNumbers);
+        registry.AddCommand(CreateRegisterCommand.Definition, CreateRegister);
+        registry.AddCommand(SetFormatCommand.Definition, OnExistingRegister<SetFormatCommand>(SetFormat));
+        registry.AddCommand(VoidNumberCommand.Definition, OnExistingRegister<VoidNumberCommand>(VoidNumber));
+        registry.AddCommand(ClosePeriodCommand.Definition, OnExistingRegister<ClosePeriodCommand>(CloseOrReopenPeriod));
+        registry.AddCommand(
+            ArchiveNumbersCommand.Definition,
+            OnExistingRegister<ArchiveNumbersCommand>(RemoveArchivedNumbers)
+        );
+        registry.AddResults(
+            FencedPeriod.Definition,
+            ClosedPeriod.Definition,
+            VoidedNumber.Definition,
+            ArchivedNumbers.Definition
+        );
+        registry.AddView<IRegistersView>(this);
+    }
+
+    /// <summary>Returns a handler that finds the command's register first, and rejects it if there is none.</summary>
+    private Func<TCommand, CommandContext, CommandResult> OnExistingRegister<TCommand>(
+        Func<Register, TCommand, CommandContext, CommandResult> execute
+    )
+        where TCommand : RegisterCommand =>
+        (command, context) =>
+            _sequences.Find(command.RegisterName) switch
+            {
+                null => CommandResult.FromStatus(CommandStatus.SequenceNotFound),
+                { NumberRegister: { } register } => execute(register, command, context),
+                _ => CommandResult.FromStatus(CommandStatus.RegisterNotFound),
+            };
+
+    /// <summary>
+    /// Issues the next numbers of the date's period, or replays the result of the key. A rejected command changes
+    /// nothing.
+    /// </summary>
+    private CommandResult IssueNumbers(in EncodedCommand command, CommandContext context)
+    {
+        var reader = new ByteReader(command.Fields);
+        var request = IssueNumbersFields.Read(ref reader);
+        var sequence = _sequences.Find(command.TargetName);
         if (
             sequence?.NumberRegister is { } existingRegister
             && TryFindIdempotencyRecord(sequence, request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
@@ -83,41 +83,41 @@ public sealed partial class RegisterTable : IStateMachineModule
 
         if (sequence?.NumberRegister is not { } register)
         {
-            return _sequences.CanIssueIds(request.RegisterName, sequence, createIfMissing: false, out var rejection)
+            return _sequences.CanIssueIds(command.TargetName, sequence, createIfMissing: false, out var rejection)
                 ? CommandResult.FromStatus(CommandStatus.RegisterNotFound)
                 : rejection;
         }
 
         var periodStart = register.Row.PeriodRule.GetPeriodStartDate(request.DocumentDate);
         var period = register.FindPeriod(periodStart);
-        var isClosed = period?.Row.ClosedAtMs > 0; // Reported first, because releasing a closed period would not help.
-        if (
-            !isClosed
-            && _sequences.RestoreFences.FindEffectiveFence(register.Row.RegisterName, periodStart)
-                is { IsActive: true } fence
-        )
+        if (period is { Row.ClosedAtMs: > 0 and var closedAtMs })
         {
-            return CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
-            {
-                LastIdOrOffset = register.GetLastIssuedId(period),
-                IdempotencyKeyExpiresAtMs = fence.BackupTimeMs,
-                NumberTemplate = register.GetNumberTemplate(request.DocumentDate),
-            };
+            // This is reported before a fence, because releasing a closed period would not help.
+            return CommandResult.FromStatus(CommandStatus.PeriodClosed, new ClosedPeriod(closedAtMs));
         }
 
+        var lastId = register.GetLastIssuedId(period);
         if (
-            CheckPeriodOpenAndNotExhausted(register.GetLastIssuedId(period), period, request)
-            is var status
-                and not CommandStatus.Ok
+            _sequences.RestoreFences.FindEffectiveFence(register.Row.RegisterName, periodStart) is
+            { IsActive: true } fence
         )
         {
-            return CommandResult.FromStatus(status) with { IdempotencyKeyExpiresAtMs = period?.Row.ClosedAtMs ?? 0 };
+            return CommandResult.FromStatus(
+                CommandStatus.FencedAfterRestore,
+                new FencedPeriod(fence.BackupTimeMs, lastId, register.GetNumberTemplate(request.DocumentDate))
+            );
         }
 
-        var usage = MemoryFootprint.ForIssuedNumbers(request.Count, request.IdempotencyKey.Length);
+        // The largest ID is never issued, so that the ID after the last one cannot overflow.
+        if (lastId >= long.MaxValue - request.Count)
+        {
+            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
+        }
+
+        var usage = RegisterFootprint.ForIssuedNumbers(request.Count, request.IdempotencyKey.Length);
         if (period is null)
         {
-            usage = usage.Plus(MemoryFootprint.ForRegisterPeriod(request.RegisterName.Length));
+            usage = usage.Plus(RegisterFootprint.ForRegisterPeriod(command.TargetName.Length));
         }
 
         if (
@@ -134,7 +134,7 @@ public sealed partial class RegisterTable : IStateMachineModule
                 ? period.Row.LastDocumentDate
                 : request.DocumentDate;
         var first = period.Row.LastIssuedId + 1;
-        register.IssueNumbers(period, request.Count, date, context, wallClockMs, request.IdempotencyKey);
+        register.IssueNumbers(period, request.Count, date, context, context.WallClockMs, request.IdempotencyKey);
         var expiresAtMs = request.IdempotencyKey.IsEmpty
             ? 0
             : _sequences.StoreIdempotencyKey(
@@ -144,6 +144,7 @@ public sealed partial class RegisterTable : IStateMachineModule
                 first,
                 context
             );
+        context.Emit(new IdsIssued(sequence.Row.Name, request.Count));
         return CreateSuccessResult(
             first,
             request.Count,
@@ -151,15 +152,6 @@ public sealed partial class RegisterTable : IStateMachineModule
             period.GetNumberTemplate(date, register.GetFormat(periodStart))
         );
     }
-
-    private static CommandStatus CheckPeriodOpenAndNotExhausted(
-        long last,
-        Period? period,
-        in IssueNumbersCommandFields request
-    ) =>
-        period?.Row.ClosedAtMs > 0 ? CommandStatus.PeriodClosed
-        : last >= long.MaxValue - request.Count ? CommandStatus.SequenceExhausted // One stays free, so that there is a next one to speak of.
-        : CommandStatus.Ok;
 
     private CommandResult? CheckQuota(QuotaUsage additional, CommandContext context) =>
         _quotas.CheckQuota(QuotaResource.Registers, context.User, additional);
@@ -181,28 +173,25 @@ public sealed partial class RegisterTable : IStateMachineModule
                     && register.FindPeriod(periodStart)?.Row.StartId == start.Value
                 )
                 && (create.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs) == row.IdempotencyKeyRetentionMs;
-            return SequenceTable.CreateResultWithSequenceSettings(
+            return CommandResult.FromStatus(
                 isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
-                sequence.RowWithEffectiveLastId
-            ) with
-            {
-                AlreadyExisted = true,
-            };
+                sequence.GetSettings(alreadyExisted: true)
+            );
         }
 
         if (!context.HasAdminPermissionOn(create.RegisterName))
         {
-            return CommandResult.FromStatus(CommandStatus.Forbidden);
+            return CommandResult.Forbidden;
         }
 
         var nameLength = create.RegisterName.Length;
         var periods = new QuotaUsage(
             0,
-            (create.StartIdsByPeriodName?.Count ?? 0) * MemoryFootprint.ForRegisterPeriod(nameLength).MemoryBytes
+            (create.StartIdsByPeriodName?.Count ?? 0) * RegisterFootprint.ForRegisterPeriod(nameLength).MemoryBytes
         );
-        var usage = MemoryFootprint
+        var usage = RegisterFootprint
             .ForRegister(nameLength)
-            .Plus(MemoryFootprint.ForNumberFormat(nameLength, create.FormatPattern.Length));
+            .Plus(RegisterFootprint.ForNumberFormat(nameLength, create.FormatPattern.Length));
         if (
             (_sequences.CheckQuota(nameLength, context) ?? CheckQuota(usage.Plus(periods), context)) is
             { } quotaRejection
@@ -235,17 +224,15 @@ public sealed partial class RegisterTable : IStateMachineModule
             newRegister.CreatePeriod(periodStart, context, start);
         }
 
-        return SequenceTable.CreateResultWithSequenceSettings(CommandStatus.Ok, added.RowWithEffectiveLastId) with
-        {
-            FirstIdOrOffset = removedNextId,
-        };
+        return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
     }
 
-    private CommandResult SetFormat(Register register, string format, CommandContext context)
+    private CommandResult SetFormat(Register register, SetFormatCommand command, CommandContext context)
     {
+        var format = command.FormatPattern;
         if (register.GetFormat(DateOnly.MaxValue).Pattern == format)
         {
-            return CommandResult.FromStatus(CommandStatus.Ok);
+            return CommandResult.Ok();
         }
 
         if (NumberFormat.Validate(format, register.Row.PeriodRule) is not null)
@@ -264,7 +251,7 @@ public sealed partial class RegisterTable : IStateMachineModule
         }
 
         if (
-            CheckQuota(MemoryFootprint.ForNumberFormat(register.Row.RegisterName.Length, format.Length), context) is
+            CheckQuota(RegisterFootprint.ForNumberFormat(register.Row.RegisterName.Length, format.Length), context) is
             { } quotaRejection
         )
         {
@@ -274,16 +261,10 @@ public sealed partial class RegisterTable : IStateMachineModule
         register.SetFormatFromPeriod(
             new NumberFormatRow(register.Row.RegisterName, register.NextUnusedPeriodStart, format, context.OwnerUserId)
         );
-        return CommandResult.FromStatus(CommandStatus.Ok);
+        return CommandResult.Ok();
     }
 
-    private CommandResult VoidNumber(
-        Sequence sequence,
-        Register register,
-        VoidNumberCommand voidCommand,
-        CommandContext context,
-        long wallClockMs
-    )
+    private CommandResult VoidNumber(Register register, VoidNumberCommand voidCommand, CommandContext context)
     {
         var status = register.FindIssuedNumber(voidCommand.FormattedNumberOrId, out var period, out var id);
         if (status != CommandStatus.Ok)
@@ -295,15 +276,15 @@ public sealed partial class RegisterTable : IStateMachineModule
         var template = register.GetNumberTemplate(number.DocumentDate);
         if (period.FindVoidedNumberIndex(id) is >= 0 and var index)
         {
-            return CreateSuccessResult(id, 1, period.VoidedNumbers[index].VoidedAtMs, template) with
-            {
-                Status = CommandStatus.NumberVoided,
-            };
+            return CommandResult.FromStatus(
+                CommandStatus.NumberAlreadyVoided,
+                new VoidedNumber(id, period.VoidedNumbers[index].VoidedAtMs, template)
+            );
         }
 
         if (
             CheckQuota(
-                MemoryFootprint.ForVoidedNumber(voidCommand.RegisterName.Length, voidCommand.Reason.Length),
+                RegisterFootprint.ForVoidedNumber(voidCommand.RegisterName.Length, voidCommand.Reason.Length),
                 context
             ) is
             { } quotaRejection
@@ -312,6 +293,7 @@ public sealed partial class RegisterTable : IStateMachineModule
             return quotaRejection;
         }
 
+        var sequence = _sequences.Find(voidCommand.RegisterName)!;
         if (
             TryFindIdempotencyRecord(sequence, number.IdempotencyKey, context.ClusterTimeMs, out var record)
             && IsNumberIssuedUnderIdempotencyKey(record, register, period, id)
@@ -323,7 +305,7 @@ public sealed partial class RegisterTable : IStateMachineModule
             }
 
             // Whoever sends the key again must not make a document of it.
-            var (fingerprint, first, _) = record.ReadFields();
+            var (fingerprint, first, _) = record.ReadSequenceFields();
             _sequences.StoreIdempotencyKey(sequence, number.IdempotencyKey, fingerprint.WithVoidedFlag, first, context);
         }
 
@@ -334,13 +316,13 @@ public sealed partial class RegisterTable : IStateMachineModule
                 period.Row.PeriodStartDate,
                 id,
                 context.LogPosition,
-                wallClockMs,
+                context.WallClockMs,
                 voidCommand.Reason,
                 context.OwnerUserId
             )
         );
         register.RecomputeLastDocumentDate(period);
-        return CreateSuccessResult(id, 1, 0, template);
+        return CommandResult.Ok(new VoidedNumber(id, context.WallClockMs, template));
     }
 
     /// <summary>Whether a key still stands for a number: it may have got another one after its time was over.</summary>
@@ -351,19 +333,14 @@ public sealed partial class RegisterTable : IStateMachineModule
         long id
     )
     {
-        var (request, first, _) = key.ReadFields();
+        var (request, first, _) = key.ReadSequenceFields();
         return !request.IsVoided
             && id >= first
             && id < first + request.IdCount
             && register.Row.PeriodRule.GetPeriodStartDate(request.DocumentDate) == period.Row.PeriodStartDate;
     }
 
-    private CommandResult CloseOrReopenPeriod(
-        Register register,
-        ClosePeriodCommand close,
-        CommandContext context,
-        long wallClockMs
-    )
+    private CommandResult CloseOrReopenPeriod(Register register, ClosePeriodCommand close, CommandContext context)
     {
         if (!register.Row.PeriodRule.TryParsePeriodName(close.PeriodName, out var periodStart))
         {
@@ -375,7 +352,7 @@ public sealed partial class RegisterTable : IStateMachineModule
         {
             if (
                 period is null
-                && CheckQuota(MemoryFootprint.ForRegisterPeriod(close.RegisterName.Length), context)
+                && CheckQuota(RegisterFootprint.ForRegisterPeriod(close.RegisterName.Length), context)
                     is { } quotaRejection
             )
             {
@@ -384,17 +361,21 @@ public sealed partial class RegisterTable : IStateMachineModule
 
             register.SetPeriodClosedAt(
                 period ?? register.CreatePeriod(periodStart, context),
-                close.IsClosed ? Math.Max(wallClockMs, 1) : 0
+                close.IsClosed ? Math.Max(context.WallClockMs, 1) : 0
             );
         }
 
-        return CommandResult.FromStatus(CommandStatus.Ok);
+        return CommandResult.Ok();
     }
 
     /// <summary>Removes the numbers that were archived, and gives how many; none when one was voided after the archive
     /// was written.</summary>
     /// <remarks>All at once, so that nobody has half of an archive: a full register takes some 50 ms.</remarks>
-    private static CommandResult RemoveArchivedNumbers(Register register, ArchiveNumbersCommand archive)
+    private static CommandResult RemoveArchivedNumbers(
+        Register register,
+        ArchiveNumbersCommand archive,
+        CommandContext context
+    )
     {
         var periodStart = default(DateOnly);
         if (
@@ -425,23 +406,27 @@ public sealed partial class RegisterTable : IStateMachineModule
         var archivedCount = periods.Sum(period =>
             register.RemoveArchivedNumbers(period, archive.ArchivedUpToLogPosition)
         );
-        return CommandResult.FromStatus(CommandStatus.Ok) with { LastIdOrOffset = archivedCount };
+        return CommandResult.Ok(new ArchivedNumbers(archivedCount));
     }
 
-    /// <summary>
-    /// Lets a sequence of a restored cluster go on, above the numbers that are in use. A refusal changes nothing.
-    /// </summary>
-    internal CommandStatus ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context) =>
-        _sequences.Find(release.SequenceName) is not { } sequence ? CommandStatus.NotFound
-        : _sequences.IsRestoreFenceTableFullFor(release.SequenceName) ? CommandStatus.SequenceQuotaExceeded
-        : sequence.NumberRegister is { } register
-            ? AdvancePeriodsAndReleaseFences(register, release.LastUsedNumbers, context)
-        : CommandStatus.RegisterNotFound;
+    /// <summary>Executes a release that states formatted numbers. A rejected release changes nothing.</summary>
+    internal CommandResult ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context) =>
+        _sequences.Find(release.SequenceName) switch
+        {
+            null => CommandResult.FromStatus(CommandStatus.SequenceNotFound),
+            _ when _sequences.IsRestoreFenceTableFullFor(release.SequenceName) => SequenceTable.FenceTableFull,
+            { NumberRegister: { } register } => AdvancePeriodsAndReleaseFences(
+                register,
+                release.LastUsedNumbers,
+                context
+            ),
+            _ => CommandResult.FromStatus(CommandStatus.RegisterNotFound),
+        };
 
     /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without
     /// date and key.</summary>
     /// <remarks>Only the periods of these numbers are released. A closed period stays closed.</remarks>
-    internal CommandStatus AdvancePeriodsAndReleaseFences(
+    internal CommandResult AdvancePeriodsAndReleaseFences(
         Register register,
         IReadOnlyList<string> numbers,
         CommandContext context
@@ -452,7 +437,7 @@ public sealed partial class RegisterTable : IStateMachineModule
         {
             if (!register.TryParseNumber(number, out var date, out var id) || id == long.MaxValue)
             {
-                return CommandStatus.NumberNotFound;
+                return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired);
             }
 
             var periodStart = register.Row.PeriodRule.GetPeriodStartDate(date);
@@ -476,11 +461,14 @@ public sealed partial class RegisterTable : IStateMachineModule
         var newPeriods = lastUsedByPeriod.Keys.Count(periodStart => register.FindPeriod(periodStart) is null);
         var periods = new QuotaUsage(
             0,
-            newPeriods * MemoryFootprint.ForRegisterPeriod(register.Row.RegisterName.Length).MemoryBytes
+            newPeriods * RegisterFootprint.ForRegisterPeriod(register.Row.RegisterName.Length).MemoryBytes
         );
-        if (CheckQuota(MemoryFootprint.ForIssuedNumbers(missingCount, keyLength: 0).Plus(periods), context) is not null)
+        if (
+            CheckQuota(RegisterFootprint.ForIssuedNumbers(missingCount, keyLength: 0).Plus(periods), context) is
+            { } rejection
+        )
         {
-            return CommandStatus.RegisterQuotaExceeded;
+            return rejection;
         }
 
         foreach (var (periodStart, (date, id)) in lastUsedByPeriod)
@@ -491,42 +479,36 @@ public sealed partial class RegisterTable : IStateMachineModule
             _sequences.RestoreFences.ReleasePeriod(register.Row.RegisterName, periodStart);
         }
 
-        return CommandStatus.Ok;
+        return CommandResult.Ok();
     }
 
-    /// <summary>
-    /// What a session's request got; refused when a number of it was voided since, as whoever still asks would use it.
-    /// </summary>
-    internal CommandResult RejectIfVoided(string name, in CommandResult result)
+    /// <summary>Rejects a retry if one of its numbers has been voided, because the client would use it.</summary>
+    public override CommandResult ReviseStoredResult(string targetName, in CommandResult result)
     {
-        var (first, last) = (result.FirstIdOrOffset, result.LastIdOrOffset);
-        return
-            result is { Status: CommandStatus.Ok, NumberTemplate: { } template }
-            && _sequences.Find(name)?.NumberRegister is { } register
-            && register
-                .FindPeriod(register.Row.PeriodRule.GetPeriodStartDate(template.DocumentDate))
-                ?.VoidedNumbers.Exists(voidRow => voidRow.NumberId >= first && voidRow.NumberId <= last) == true
-            ? result with
-            {
-                Status = CommandStatus.NumberVoided,
-            }
-            : result;
+        if (
+            result is not { Status: CommandStatus.Ok, Payload: IssuedIds { Template: { } template } ids }
+            || _sequences.Find(targetName)?.NumberRegister is not { } register
+        )
+        {
+            return result;
+        }
+
+        var period = register.FindPeriod(register.Row.PeriodRule.GetPeriodStartDate(template.DocumentDate));
+        var hasVoidedNumber =
+            period is not null
+            && period.VoidedNumbers.Exists(voided => voided.NumberId >= ids.FirstId && voided.NumberId <= ids.LastId);
+        return hasVoidedNumber ? result with { Status = CommandStatus.NumberVoided } : result;
     }
 
-    /// <summary>
-    /// What a request got before; a number that is void by now is told to nobody, as he would use it.
-    /// </summary>
+    /// <summary>Returns the result of a key. It is a rejection if one of its numbers has been voided.</summary>
     private static CommandResult CreateReplayedResult(Register register, IdempotencyRecord keyRecord, int count)
     {
-        var (request, first, expiresAtMs) = keyRecord.ReadFields();
+        var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
         return request.IdCount != count
-            ? CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
-            {
-                IdempotencyKeyExpiresAtMs = expiresAtMs,
-            }
+            ? new ReusedIdempotencyKey(expiresAtMs).ToResult()
             : CreateSuccessResult(first, count, expiresAtMs, register.GetNumberTemplate(request.DocumentDate)) with
             {
-                IsReplayedByIdempotencyKey = true,
+                Replay = ReplaySource.IdempotencyKey,
                 Status = request.IsVoided ? CommandStatus.NumberVoided : CommandStatus.Ok,
             };
     }
@@ -536,16 +518,7 @@ public sealed partial class RegisterTable : IStateMachineModule
         int count,
         long expiresAtMs,
         NumberTemplate template
-    ) =>
-        new()
-        {
-            Status = CommandStatus.Ok,
-            FirstIdOrOffset = first,
-            LastIdOrOffset = first + count - 1,
-            SequenceStep = 1,
-            IdempotencyKeyExpiresAtMs = expiresAtMs,
-            NumberTemplate = template,
-        };
+    ) => CommandResult.Ok(new IssuedIds(first, first + count - 1, Step: 1, expiresAtMs, template));
 
     private static bool TryFindIdempotencyRecord(
         Sequence sequence,

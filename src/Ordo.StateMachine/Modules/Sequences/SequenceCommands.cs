@@ -1,9 +1,12 @@
+using System;
+using System.Collections.Generic;
+using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// Takes the next ids of a sequence, all or none. With a key the same request is executed once (INVARIANTS 14).
+/// Issues the next IDs of a sequence, either all or none. The payload of a success is <see cref="IssuedIds"/>.
 /// </summary>
 public sealed record NextIdsCommand(
     string Name,
@@ -12,25 +15,46 @@ public sealed record NextIdsCommand(
     string? IdempotencyKey = null
 ) : Command
 {
-    internal override CommandKind Kind => CommandKind.NextIds;
+    public override string TargetName => Name;
+
+    internal static CommandDefinition<NextIdsCommand> Definition { get; } =
+        new(kind: 1, Permission.Write, static (name, ref reader) => NextIdsFields.Read(ref reader).ToCommand(name))
+        {
+            ValidateInPlace = NextIdsFields.IsValid,
+        };
 
     public override string? Validate() =>
         ResourceNameRules.Validate(Name)
         ?? SequenceRules.ValidateIdCount(Count)
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
+    public override IEnumerable<(string Name, object Value)> DescribeFields()
+    {
+        yield return ("count", (long)Count);
+        if (!CreateIfMissing)
+        {
+            yield return ("create", false);
+        }
+
+        if (IdempotencyKey is not null)
+        {
+            yield return ("key", IdempotencyKey);
+        }
+    }
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Name);
         writer.WriteVarUInt64((ulong)Count);
         writer.WriteBool(CreateIfMissing);
         writer.WriteString(IdempotencyKey ?? "");
     }
 }
 
-/// <summary>
-/// Creates a sequence; the same again changes nothing. A null key retention means 7 days, or what the sequence has.
-/// </summary>
+/// <summary>Creates a sequence, or confirms that it exists. The payload is <see cref="SequenceSettings"/>.</summary>
+/// <remarks>A writer may declare a sequence that exists. Creating one requires the admin permission.</remarks>
+/// <param name="IdempotencyKeyRetentionMs">Null accepts any existing retention, and means 7 days otherwise.</param>
 public sealed record CreateSequenceCommand(
     string Name,
     long StartId = 1,
@@ -38,7 +62,17 @@ public sealed record CreateSequenceCommand(
     long? IdempotencyKeyRetentionMs = null
 ) : Command
 {
-    internal override CommandKind Kind => CommandKind.CreateSequence;
+    public override string TargetName => Name;
+
+    internal static CommandDefinition<CreateSequenceCommand> Definition { get; } =
+        new(kind: 2, Permission.Write, static (name, ref reader) =>
+            new(
+                name,
+                (long)reader.ReadVarUInt64(),
+                (long)reader.ReadVarUInt64(),
+                reader.ReadVarUInt64() is > 0 and var retentionMs ? (long)retentionMs : null
+            )
+        );
 
     public override string? Validate() =>
         ResourceNameRules.Validate(Name)
@@ -46,9 +80,20 @@ public sealed record CreateSequenceCommand(
         ?? SequenceRules.ValidateStep(Step)
         ?? (IdempotencyKeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null);
 
+    public override IEnumerable<(string Name, object Value)> DescribeFields()
+    {
+        yield return ("start", StartId);
+        yield return ("step", Step);
+        if (IdempotencyKeyRetentionMs is { } retentionMs)
+        {
+            yield return ("keyRetentionMs", retentionMs);
+        }
+    }
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Name);
         writer.WriteVarUInt64((ulong)StartId);
         writer.WriteVarUInt64((ulong)Step);
         writer.WriteVarUInt64((ulong)(IdempotencyKeyRetentionMs ?? 0));
@@ -56,30 +101,71 @@ public sealed record CreateSequenceCommand(
 }
 
 /// <summary>
-/// Changes how long a sequence keeps keys: those that come from then on. None expires before one that came earlier.
+/// Changes the retention of new idempotency keys. A key never expires before an earlier one. The payload of a success
+/// is <see cref="SequenceSettings"/>.
 /// </summary>
 public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRetentionMs) : Command
 {
-    internal override CommandKind Kind => CommandKind.SetKeyRetention;
+    public override string TargetName => Name;
+
+    internal static CommandDefinition<SetKeyRetentionCommand> Definition { get; } =
+        new(kind: 4, Permission.Admin, static (name, ref reader) => new(name, (long)reader.ReadVarUInt64()));
 
     public override string? Validate() =>
         ResourceNameRules.Validate(Name) ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs);
 
+    public override IEnumerable<(string Name, object Value)> DescribeFields() =>
+        [("keyRetentionMs", IdempotencyKeyRetentionMs)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(Name);
         writer.WriteVarUInt64((ulong)IdempotencyKeyRetentionMs);
     }
 }
 
-/// <summary>
-/// Removes a sequence and its keys. Only a create brings the name back; the sequence then starts afresh.
-/// </summary>
+/// <summary>Removes a sequence and its idempotency keys. Only an explicit create can use the name again.</summary>
 public sealed record RemoveSequenceCommand(string Name) : Command
 {
-    internal override CommandKind Kind => CommandKind.RemoveSequence;
+    public override string TargetName => Name;
+
+    internal static CommandDefinition<RemoveSequenceCommand> Definition { get; } =
+        new(kind: 3, Permission.Admin, static (name, ref _) => new(name));
 
     public override string? Validate() => ResourceNameRules.Validate(Name);
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(Name);
+    internal override CommandDefinition GetDefinition() => Definition;
+}
+
+/// <summary>The fields of a <see cref="NextIdsCommand"/>, read in place.</summary>
+internal readonly ref struct NextIdsFields
+{
+    public int IdCount { get; private init; }
+
+    public bool CreateIfMissing { get; private init; }
+
+    /// <summary>Empty if the request has no key.</summary>
+    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
+
+    public static NextIdsFields Read(scoped ref ByteReader reader) =>
+        new()
+        {
+            IdCount = reader.ReadBoundedVarInt32(SequenceRules.MaxIdsPerCommand),
+            CreateIfMissing = reader.ReadBool(),
+            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+        };
+
+    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
+    {
+        var reader = new ByteReader(fields);
+        var request = Read(ref reader);
+        return reader.IsFullyConsumed
+            && ResourceNameRules.IsValid(name)
+            && request.IdCount > 0
+            && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
+    }
+
+    public NextIdsCommand ToCommand(string name) =>
+        new(name, IdCount, CreateIfMissing, IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey));
 }

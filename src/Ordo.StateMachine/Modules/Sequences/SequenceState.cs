@@ -61,7 +61,7 @@ public readonly record struct SequenceState(
 
     void IStateRecord.WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.Sequence);
+        writer.WriteByte((byte)SequenceRecordKind.Sequence);
         writer.WriteByte((byte)Name.Length);
         Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64((ulong)StartId);

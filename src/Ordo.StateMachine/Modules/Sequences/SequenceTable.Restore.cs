@@ -6,11 +6,14 @@ using System.Linq;
 namespace Ordo.StateMachine;
 
 // What a restore and the release commands after it do to sequences.
-public sealed partial class SequenceTable
+internal sealed partial class SequenceTable
 {
-    internal RestoreFenceTable RestoreFences { get; }
+    /// <summary>The rejection of a release for which <see cref="IsRestoreFenceTableFullFor"/> is true.</summary>
+    internal static CommandResult FenceTableFull =>
+        new ExceededQuota(QuotaResource.Sequences, QuotaScope.Cluster).ToResult();
 
-    /// <summary>Returns the active fences, ordered by name and period. Empty unless the cluster was restored.</summary>
+    internal RestoreFenceTable RestoreFences { get; } = new(services.ContentHash);
+
     public IReadOnlyList<RestoreFence> ListActiveRestoreFences() =>
         [
             .. RestoreFences
@@ -19,7 +22,7 @@ public sealed partial class SequenceTable
         ];
 
     /// <summary>Fences every sequence and period, including those that this state does not know.</summary>
-    internal void FenceAllAfterRestore(long backupTimeMs)
+    public override void OnRestore(CommandContext context)
     {
         var knownScopes = new List<(string Name, DateOnly? Period)>();
         foreach (var name in _tombstones.Names)
@@ -36,12 +39,17 @@ public sealed partial class SequenceTable
             }
         }
 
-        RestoreFences.FenceAll(knownScopes, backupTimeMs);
+        RestoreFences.FenceAll(knownScopes, backupTimeMs: context.ClusterTimeMs);
     }
 
-    /// <summary>Executes a release that has no printed numbers. A rejected release changes nothing.</summary>
-    internal CommandStatus ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context)
+    /// <summary>Executes a release. A rejected release changes nothing.</summary>
+    private CommandResult ReleaseRestoreFence(ReleaseFenceCommand release, CommandContext context)
     {
+        if (release.LastUsedNumbers.Count > 0)
+        {
+            return Registers.ReleaseRestoreFence(release, context);
+        }
+
         if (release.SequenceName.Length == 0)
         {
             return ReleaseRestoreFencesClusterWide(release);
@@ -49,19 +57,19 @@ public sealed partial class SequenceTable
 
         if (release.IsSequenceNeverUsed && HasIssuedNumbers(release.SequenceName))
         {
-            return CommandStatus.ConfigurationMismatch;
+            return CommandResult.FromStatus(CommandStatus.SequenceAlreadyUsed);
         }
 
         var coversOnlyLatestRestore =
             release is { LastUsedId: 0, AllowNewNamesOrPeriods: false, IsSequenceNeverUsed: false };
         if (coversOnlyLatestRestore && RestoreFences.HasInheritedFence(release.SequenceName))
         {
-            return CommandStatus.FencedAfterRestore;
+            return CommandResult.FromStatus(CommandStatus.LastNumberRequired);
         }
 
         if (IsRestoreFenceTableFullFor(release.SequenceName))
         {
-            return CommandStatus.SequenceQuotaExceeded;
+            return FenceTableFull;
         }
 
         return Find(release.SequenceName) switch
@@ -93,18 +101,18 @@ public sealed partial class SequenceTable
             var sequence => sequence.Row.LastId >= sequence.Row.StartId,
         };
 
-    private CommandStatus ReleaseRestoreFencesClusterWide(ReleaseFenceCommand release)
+    private CommandResult ReleaseRestoreFencesClusterWide(ReleaseFenceCommand release)
     {
         if (release.AllowNewNamesOrPeriods)
         {
             RestoreFences.AllowNewSequenceNames();
-            return CommandStatus.Ok;
+            return CommandResult.Ok();
         }
 
         if (release.SkipIdCount == 0)
         {
             RestoreFences.ReleaseFencesOfLatestRestore();
-            return CommandStatus.Ok;
+            return CommandResult.Ok();
         }
 
         // Skipping IDs helps only where the backup says from which ID to skip.
@@ -117,24 +125,24 @@ public sealed partial class SequenceTable
             .ToList();
         if (!sequences.TrueForAll(sequence => sequence.Row.TrySkipIds(release.SkipIdCount, out _)))
         {
-            return CommandStatus.SequenceExhausted;
+            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
         sequences.ForEach(sequence => ReleaseRestoreFenceOfPlainSequence(sequence, release));
-        return CommandStatus.Ok;
+        return CommandResult.Ok();
     }
 
-    private CommandStatus ReleaseRestoreFenceOfPlainSequence(Sequence sequence, ReleaseFenceCommand release)
+    private CommandResult ReleaseRestoreFenceOfPlainSequence(Sequence sequence, ReleaseFenceCommand release)
     {
         if (release.AllowNewNamesOrPeriods)
         {
-            return CommandStatus.RegisterNotFound;
+            return CommandResult.FromStatus(CommandStatus.RegisterNotFound);
         }
 
         // A repeated release must not skip IDs again. A last ID still counts, because the first may have been too low.
         if (release.LastUsedId == 0 && !RestoreFences.FindEffectiveFence(sequence.Row.Name).IsActive)
         {
-            return CommandStatus.Ok;
+            return CommandResult.Ok();
         }
 
         var row = sequence.Row;
@@ -144,15 +152,15 @@ public sealed partial class SequenceTable
                 : row.TrySkipIds(release.SkipIdCount, out next);
         if (!succeeded)
         {
-            return CommandStatus.SequenceExhausted;
+            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
         _contentHash.ReplaceRecordAndUpdateHash(ref sequence.Row, next);
         RestoreFences.ReleaseSequence(row.Name);
-        return CommandStatus.Ok;
+        return CommandResult.Ok();
     }
 
-    private CommandStatus ReleaseRestoreFenceOfRegister(
+    private CommandResult ReleaseRestoreFenceOfRegister(
         Register register,
         ReleaseFenceCommand release,
         CommandContext context
@@ -170,7 +178,7 @@ public sealed partial class SequenceTable
 
         if (release.SkipIdCount > 0)
         {
-            return CommandStatus.NumberNotFound; // A register accounts for every number, so it cannot skip any.
+            return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired); // A register accounts for every number, so it cannot skip any.
         }
 
         if (release.AllowNewNamesOrPeriods)
@@ -182,21 +190,21 @@ public sealed partial class SequenceTable
             RestoreFences.ReleaseSequence(release.SequenceName);
         }
 
-        return CommandStatus.Ok;
+        return CommandResult.Ok();
     }
 
     /// <summary>Releases a name that has no sequence: the backup does not know it, or knows it as removed.</summary>
-    private CommandStatus ReleaseRestoreFenceOfMissingSequence(ReleaseFenceCommand release, CommandContext context)
+    private CommandResult ReleaseRestoreFenceOfMissingSequence(ReleaseFenceCommand release, CommandContext context)
     {
         var name = release.SequenceName;
         if (release.AllowNewNamesOrPeriods || release.SkipIdCount > 0)
         {
-            return CommandStatus.NotFound;
+            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         if (release.LastUsedId == long.MaxValue)
         {
-            return CommandStatus.SequenceExhausted;
+            return CommandResult.FromStatus(CommandStatus.SequenceExhausted);
         }
 
         // A removal in the backup stays in force, unless the last ID proves that the sequence was created again.
@@ -208,14 +216,14 @@ public sealed partial class SequenceTable
         )
         {
             var agreesWithBackup = release.LastUsedId == tombstone.NextId - 1;
-            return agreesWithBackup ? CommandStatus.Ok : CommandStatus.NotFound;
+            return CommandResult.FromStatus(agreesWithBackup ? CommandStatus.Ok : CommandStatus.SequenceNotFound);
         }
 
         if (release.LastUsedId > 0)
         {
-            if (CheckQuota(name.Length, context) is not null)
+            if (CheckQuota(name.Length, context) is { } rejection)
             {
-                return CommandStatus.SequenceQuotaExceeded;
+                return rejection;
             }
 
             // It gets the settings of a sequence that its first request created.
@@ -234,6 +242,6 @@ public sealed partial class SequenceTable
         }
 
         RestoreFences.ReleaseSequence(name);
-        return CommandStatus.Ok;
+        return CommandResult.Ok();
     }
 }

@@ -7,60 +7,47 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>All sequences, and what each command does to them.</summary>
-public sealed partial class SequenceTable : IStateMachineModule
+/// <summary>The module for sequences, which are named counters that issue consecutive IDs.</summary>
+internal sealed partial class SequenceTable(ModuleServices services) : StateModule, ISequencesView
 {
     private readonly SortedNameMap<Sequence> _byName = new();
     private readonly ByteWriter _scratch = new();
-    private readonly IncrementalStateHash _contentHash;
-    private readonly StateLimits _limits;
-    private readonly QuotaTable _quotas;
-    private readonly IdempotencyKeyStore _idempotencyKeys;
+    private readonly IncrementalStateHash _contentHash = services.ContentHash;
+    private readonly StateLimits _limits = services.Limits;
+    private readonly QuotaTable _quotas = services.Quotas;
+    private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
     private readonly SequenceTombstones _tombstones = new();
     private Sequence? _lastLoadedSequence;
 
-    internal SequenceTable(
-        IncrementalStateHash contentHash,
-        StateLimits limits,
-        QuotaTable quotas,
-        IdempotencyKeyStore keys
-    ) =>
-        (_contentHash, _limits, _quotas, _idempotencyKeys, RestoreFences) = (
-            contentHash,
-            limits,
-            quotas,
-            keys,
-            new RestoreFenceTable(contentHash)
-        );
+    public override string SectionName => "sequences";
 
     public int Count => _byName.Count;
 
-    internal RegisterTable Registers { get; set; } = null!; // Which knows this table, too.
+    /// <summary>Releases the fences of registers. The register module sets this when it is created.</summary>
+    internal RegisterTable Registers { get; set; } = null!;
 
-    void IStateMachineModule.RemoveExpired(long timeMs) { }
-
-    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    public override void Register(ModuleRegistry registry)
     {
-        var fields = command.FieldReader;
-        var request = SequenceCommandFields.Read(command.Kind, ref fields);
-        return command.Kind switch
-        {
-            CommandKind.NextIds => AllocateIds(request, context),
-            CommandKind.CreateSequence => Create(request, context),
-            CommandKind.RemoveSequence => Remove(request, context),
-            CommandKind.ReleaseFence => CommandResult.FromStatus(
-                ReleaseRestoreFence((ReleaseFenceCommand)request.ToCommand(command.Kind), context)
-            ),
-            _ => SetIdempotencyKeyRetention(request),
-        };
+        registry.AddInPlaceCommand(NextIdsCommand.Definition, AllocateIds);
+        registry.AddCommand(CreateSequenceCommand.Definition, Declare);
+        registry.AddCommand(RemoveSequenceCommand.Definition, Remove);
+        registry.AddCommand(SetKeyRetentionCommand.Definition, SetIdempotencyKeyRetention);
+        registry.AddCommand(ReleaseFenceCommand.Definition, ReleaseRestoreFence);
+        registry.AddResults(
+            IssuedIds.Definition,
+            SequenceSettings.Definition,
+            RemovedSequence.Definition,
+            FencedSequence.Definition
+        );
+        registry.AddView<ISequencesView>(this);
     }
 
-    /// <summary>
-    /// Gives the next ids, or what the key got before. Refusals come first, so that a refused command changes nothing.
-    /// </summary>
-    private CommandResult AllocateIds(in SequenceCommandFields request, CommandContext context)
+    /// <summary>Issues the next IDs, or replays the result of the key. A rejected command changes nothing.</summary>
+    private CommandResult AllocateIds(in EncodedCommand command, CommandContext context)
     {
-        var sequence = _byName.Find(request.SequenceNameBytes);
+        var reader = new ByteReader(command.Fields);
+        var request = NextIdsFields.Read(ref reader);
+        var sequence = _byName.Find(command.TargetName);
         var hasKey = !request.IdempotencyKey.IsEmpty;
         if (
             hasKey
@@ -76,7 +63,7 @@ public sealed partial class SequenceTable : IStateMachineModule
             return CommandResult.FromStatus(CommandStatus.DateRequired);
         }
 
-        if (!CanIssueIds(request.SequenceNameBytes, sequence, request.CreateIfMissing, out var rejection))
+        if (!CanIssueIds(command.TargetName, sequence, request.CreateIfMissing, out var rejection))
         {
             return rejection;
         }
@@ -86,13 +73,13 @@ public sealed partial class SequenceTable : IStateMachineModule
             return keyRejection;
         }
 
-        if (sequence is null && CheckQuota(request.SequenceNameBytes.Length, context) is { } sequenceRejection)
+        if (sequence is null && CheckQuota(command.TargetName.Length, context) is { } sequenceRejection)
         {
             return sequenceRejection;
         }
 
         sequence ??= Create(
-            Encoding.ASCII.GetString(request.SequenceNameBytes),
+            Encoding.ASCII.GetString(command.TargetName),
             1,
             1,
             IdempotencyKeyRules.DefaultRetentionMs,
@@ -115,11 +102,12 @@ public sealed partial class SequenceTable : IStateMachineModule
                 context
             )
             : 0;
+        context.Emit(new IdsIssued(advanced.Name, request.IdCount));
         return CreateSuccessResult(advanced.Step, first, request.IdCount, expiresAtMs);
     }
 
     /// <summary>
-    /// Whether a sequence gives ids, or is to be created for it: it may be unknown, removed, or wait after a restore.
+    /// Returns whether a sequence may issue IDs, or may be created for that. It may be missing, removed or fenced.
     /// </summary>
     internal bool CanIssueIds(
         ReadOnlySpan<byte> name,
@@ -137,10 +125,7 @@ public sealed partial class SequenceTable : IStateMachineModule
         )
         {
             // This precedes the fence, because a removed sequence must be created before its last ID can be stated.
-            rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved) with
-            {
-                FirstIdOrOffset = tombstone.NextId,
-            };
+            rejection = CommandResult.FromStatus(CommandStatus.SequenceRemoved, new RemovedSequence(tombstone.NextId));
         }
         else if (
             !RestoreFences.IsEmpty
@@ -148,54 +133,41 @@ public sealed partial class SequenceTable : IStateMachineModule
                 is { IsActive: true } fence
         )
         {
-            rejection = CommandResult.FromStatus(CommandStatus.FencedAfterRestore) with
-            {
-                FirstIdOrOffset = sequence?.Row.NextId ?? 0,
-                IdempotencyKeyExpiresAtMs = fence.BackupTimeMs,
-            };
+            rejection = CommandResult.FromStatus(
+                CommandStatus.FencedAfterRestore,
+                new FencedSequence(fence.BackupTimeMs, sequence?.Row.NextId ?? 0)
+            );
         }
         else if (sequence is null && !createIfMissing)
         {
-            rejection = CommandResult.FromStatus(CommandStatus.NotFound);
+            rejection = CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         return rejection.Status == CommandStatus.None;
     }
 
-    /// <summary>
-    /// Creates a sequence, or finds it created just so. A retention that is not asked for may be any: it can be
-    /// changed.
-    /// </summary>
-    private CommandResult Create(in SequenceCommandFields request, CommandContext context)
+    /// <summary>Creates a sequence, or checks that the existing one has the requested settings.</summary>
+    private CommandResult Declare(CreateSequenceCommand request, CommandContext context)
     {
-        var retentionMs =
-            request.IdempotencyKeyRetentionMs == 0
-                ? IdempotencyKeyRules.DefaultRetentionMs
-                : request.IdempotencyKeyRetentionMs;
-        if (_byName.Find(request.SequenceNameBytes) is { } sequence)
+        var name = request.Name;
+        if (Find(name) is { } sequence)
         {
             var row = sequence.Row;
-            var retentionMatches =
-                row.IdempotencyKeyRetentionMs == retentionMs || request.IdempotencyKeyRetentionMs == 0;
             var isSame =
                 row.StartId == request.StartId
-                && row.Step == request.IdIncrement
-                && retentionMatches
+                && row.Step == request.Step
+                && row.IdempotencyKeyRetentionMs == (request.IdempotencyKeyRetentionMs ?? row.IdempotencyKeyRetentionMs)
                 && sequence.NumberRegister is null;
-            return CreateResultWithSequenceSettings(
-                isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch,
-                sequence.RowWithEffectiveLastId
-            ) with
+            var settings = sequence.GetSettings(alreadyExisted: true) with
             {
-                AlreadyExisted = true,
-                NumberTemplate = sequence.NumberRegister?.GetNumberTemplate(PeriodRule.MinDocumentDate),
+                Template = sequence.NumberRegister?.GetNumberTemplate(PeriodRule.MinDocumentDate),
             };
+            return CommandResult.FromStatus(isSame ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch, settings);
         }
 
-        var name = Encoding.ASCII.GetString(request.SequenceNameBytes);
         if (!context.HasAdminPermissionOn(name))
         {
-            return CommandResult.FromStatus(CommandStatus.Forbidden);
+            return CommandResult.Forbidden;
         }
 
         if (CheckQuota(name.Length, context) is { } rejection)
@@ -212,13 +184,14 @@ public sealed partial class SequenceTable : IStateMachineModule
             RestoreFences.FenceUntilLastNumberIsKnown(name, fence.BackupTimeMs);
         }
 
-        var added = Create(name, request.StartId, request.IdIncrement, retentionMs, context, out var removedNextId);
-        return CreateResultWithSequenceSettings(CommandStatus.Ok, added.Row) with { FirstIdOrOffset = removedNextId };
+        var retentionMs = request.IdempotencyKeyRetentionMs ?? IdempotencyKeyRules.DefaultRetentionMs;
+        var added = Create(name, request.StartId, request.Step, retentionMs, context, out var removedNextId);
+        return CommandResult.Ok(added.GetSettings(alreadyExisted: false) with { NextIdBeforeRemoval = removedNextId });
     }
 
     /// <summary>Returns the result that rejects a command, or null if another sequence fits the quota.</summary>
     internal CommandResult? CheckQuota(int nameLength, CommandContext context) =>
-        _quotas.CheckQuota(QuotaResource.Sequences, context.User, MemoryFootprint.ForSequence(nameLength));
+        _quotas.CheckQuota(QuotaResource.Sequences, context.User, SequenceFootprint.ForSequence(nameLength));
 
     /// <summary>Creates a sequence that does not exist. The caller has checked the quota.</summary>
     /// <param name="removedNextId">
@@ -243,11 +216,11 @@ public sealed partial class SequenceTable : IStateMachineModule
         return Add(SequenceState.Create(name, start, step, retentionMs) with { OwnerUserId = context.OwnerUserId });
     }
 
-    private CommandResult SetIdempotencyKeyRetention(in SequenceCommandFields request)
+    private CommandResult SetIdempotencyKeyRetention(SetKeyRetentionCommand request, CommandContext context)
     {
-        if (_byName.Find(request.SequenceNameBytes) is not { } sequence)
+        if (Find(request.Name) is not { } sequence)
         {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         _contentHash.ReplaceRecordAndUpdateHash(
@@ -257,15 +230,15 @@ public sealed partial class SequenceTable : IStateMachineModule
                 IdempotencyKeyRetentionMs = request.IdempotencyKeyRetentionMs,
             }
         );
-        return CreateResultWithSequenceSettings(CommandStatus.Ok, sequence.RowWithEffectiveLastId);
+        return CommandResult.Ok(sequence.GetSettings(alreadyExisted: true));
     }
 
     /// <summary>Removes a sequence with its keys, and remembers its name.</summary>
-    private CommandResult Remove(in SequenceCommandFields request, CommandContext context)
+    private CommandResult Remove(RemoveSequenceCommand request, CommandContext context)
     {
-        if (_byName.Find(request.SequenceNameBytes) is not { } sequence)
+        if (Find(request.Name) is not { } sequence)
         {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.SequenceNotFound);
         }
 
         if (sequence.NumberRegister?.RetainedNumberCount > 0)
@@ -292,10 +265,10 @@ public sealed partial class SequenceTable : IStateMachineModule
         _quotas.SubtractUsage(
             QuotaResource.Sequences,
             sequence.Row.OwnerUserId,
-            MemoryFootprint.ForSequence(sequence.Row.Name.Length)
+            SequenceFootprint.ForSequence(sequence.Row.Name.Length)
         );
         TryAddTombstone(new TombstoneRow(context.LogPosition, sequence.Row.Name, nextId, context.OwnerUserId));
-        return CommandResult.FromStatus(CommandStatus.Ok);
+        return CommandResult.Ok();
     }
 
     public bool TryGet(string name, out SequenceState info)
@@ -305,7 +278,6 @@ public sealed partial class SequenceTable : IStateMachineModule
         return found;
     }
 
-    /// <summary>Reads what a key got. One that has expired by this ordered time is not found.</summary>
     public bool TryGetIdempotencyKeyInfo(string name, string key, long timeMs, out IdempotencyKeyInfo info)
     {
         info = default;
@@ -314,7 +286,7 @@ public sealed partial class SequenceTable : IStateMachineModule
             return false;
         }
 
-        var (request, first, expiresAtMs) = record.ReadFields();
+        var (request, first, expiresAtMs) = record.ReadSequenceFields();
         var step = sequence.Row.Step;
         info = new IdempotencyKeyInfo(
             first,
@@ -327,81 +299,75 @@ public sealed partial class SequenceTable : IStateMachineModule
         return true;
     }
 
-    /// <summary>
-    /// What this request got under its key. Whether the key had it from an earlier one is not known any more.
-    /// </summary>
-    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
     {
-        result = default;
         if (
             command is not NextIdsCommand { IdempotencyKey: { } key } next
-            || !TryFindIdempotencyRecord(next.Name, key, timeMs, out var sequence, out var record)
-            || record.ReadFields().Request != new RequestFingerprint(next.Count, next.CreateIfMissing)
+            || !TryFindIdempotencyRecord(next.Name, key, clusterTimeMs, out var sequence, out var record)
+            || record.ReadSequenceFields().Request != new RequestFingerprint(next.Count, next.CreateIfMissing)
         )
         {
-            return false;
+            return null;
         }
 
-        result = CreateReplayedResult(sequence.Row, record) with { IsReplayedByIdempotencyKey = false };
-        return true;
+        return CreateReplayedResult(sequence.Row, record) with
+        {
+            Replay = ReplaySource.None,
+        };
     }
 
-    /// <summary>
-    /// Up to <paramref name="limit"/> sequences whose names come after <paramref name="after"/>, in ordinal order.
-    /// </summary>
     public IReadOnlyList<SequenceState> List(string after, int limit) =>
         [.. _byName.EnumerateAfter(after).Take(limit).Select(sequence => sequence.RowWithEffectiveLastId)];
 
-    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
-        var rows = new SequencesSnapshotSection.SequenceSnapshotEntry[_byName.Count];
+        var rows = new SequencesSnapshotPart.SequenceSnapshotEntry[_byName.Count];
         var index = 0;
         foreach (var sequence in _byName.Values)
         {
-            rows[index++] = new SequencesSnapshotSection.SequenceSnapshotEntry(
+            rows[index++] = new SequencesSnapshotPart.SequenceSnapshotEntry(
                 sequence.Row,
                 sequence.IdempotencyKeys?.CaptureSnapshot() ?? default
             );
         }
 
-        sections.Add(new SequencesSnapshotSection(rows));
-        if (_tombstones.Count > 0)
-        {
-            sections.Add(_tombstones.CaptureSnapshot());
-        }
-
-        if (RestoreFences.CaptureSnapshot() is { } fences)
-        {
-            sections.Add(fences);
-        }
+        parts.Add(new SequencesSnapshotPart(rows));
+        parts.Add(_tombstones.CaptureSnapshot());
+        parts.Add(RestoreFences.CaptureSnapshot());
     }
 
-    bool? IStateMachineModule.TryLoadSnapshotRecord(
-        RecordKind kind,
+    /// <summary>The kinds ascend, except that each sequence is followed by its own keys.</summary>
+    public override bool CanRecordFollow(byte previousKind, byte kind) =>
+        kind >= previousKind
+        || ((SequenceRecordKind)previousKind, (SequenceRecordKind)kind)
+            is (SequenceRecordKind.SequenceIdempotencyKey, SequenceRecordKind.Sequence);
+
+    public override bool TryLoadRecord(
+        byte kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
         CommandContext context
     )
     {
-        switch (kind)
+        switch ((SequenceRecordKind)kind)
         {
-            case RecordKind.Sequence:
+            case SequenceRecordKind.Sequence:
                 return SequenceState.Read(ref fields) is var sequence && !fields.HasFailed && TryLoadSequence(sequence);
-            case RecordKind.SequenceIdempotencyKey:
+            case SequenceRecordKind.SequenceIdempotencyKey:
                 fields.ReadBytes(fields.RemainingBytes);
                 return TryLoadIdempotencyKey(record);
-            case RecordKind.RemovedSequence:
+            case SequenceRecordKind.RemovedSequence:
                 return TombstoneRow.Read(ref fields) is var tombstone
                     && !fields.HasFailed
                     && TryLoadTombstone(tombstone, context.LogPosition);
-            case RecordKind.RestoreFence:
+            case SequenceRecordKind.RestoreFence:
                 return RestoreFences.TryLoadSnapshotRecord(ref fields);
             default:
-                return null;
+                return false;
         }
     }
 
-    /// <summary>Takes a sequence out of an image; false when it does not come in the order of names.</summary>
+    /// <summary>Loads a sequence. Returns false if the table is full or the names are not sorted.</summary>
     private bool TryLoadSequence(in SequenceState row)
     {
         if (
@@ -416,9 +382,7 @@ public sealed partial class SequenceTable : IStateMachineModule
         return true;
     }
 
-    /// <summary>
-    /// Takes a removed name out of an image, behind all sequences; false when there is no room or a sequence has it.
-    /// </summary>
+    /// <summary>Loads a removed name. Returns false if the table is full or a sequence has the name.</summary>
     private bool TryLoadTombstone(in TombstoneRow row, ulong position) =>
         _byName.Count + _tombstones.Count < _limits.MaxSequences
         && row.RemovedAtLogPosition <= position
@@ -426,7 +390,7 @@ public sealed partial class SequenceTable : IStateMachineModule
         && TryAddTombstone(row);
 
     /// <summary>
-    /// Takes a key of the sequence loaded last out of an image; false when it does not come in the order of expiry.
+    /// Loads a key of the sequence that was loaded last. Returns false if the keys are not sorted by expiry.
     /// </summary>
     private bool TryLoadIdempotencyKey(ReadOnlySpan<byte> bytes)
     {
@@ -434,7 +398,7 @@ public sealed partial class SequenceTable : IStateMachineModule
             _lastLoadedSequence is null
             || _idempotencyKeys.IsFull
             || !IdempotencyRecord.TryRead(bytes, out var record)
-            || !record.ReadFields().Request.IsValid
+            || !record.ReadSequenceFields().Request.IsValid
         )
         {
             return false;
@@ -455,51 +419,31 @@ public sealed partial class SequenceTable : IStateMachineModule
     private static CommandResult ReplayResultOrRejectKeyReuse(
         in SequenceState row,
         IdempotencyRecord keyRecord,
-        in SequenceCommandFields request
+        in NextIdsFields request
     )
     {
-        var (fingerprint, _, expiresAtMs) = keyRecord.ReadFields();
+        var (fingerprint, _, expiresAtMs) = keyRecord.ReadSequenceFields();
         return fingerprint == new RequestFingerprint(request.IdCount, request.CreateIfMissing)
             ? CreateReplayedResult(row, keyRecord)
-            : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
-            {
-                IdempotencyKeyExpiresAtMs = expiresAtMs,
-            };
+            : new ReusedIdempotencyKey(expiresAtMs).ToResult();
     }
 
     private static CommandResult CreateReplayedResult(in SequenceState row, IdempotencyRecord keyRecord)
     {
-        var (request, first, expiresAtMs) = keyRecord.ReadFields();
+        var (request, first, expiresAtMs) = keyRecord.ReadSequenceFields();
         return CreateSuccessResult(row.Step, first, request.IdCount, expiresAtMs) with
         {
-            IsReplayedByIdempotencyKey = true,
+            Replay = ReplaySource.IdempotencyKey,
         };
     }
 
     private static CommandResult CreateSuccessResult(long step, long first, int count, long keyExpiresAtMs) =>
-        new()
-        {
-            Status = CommandStatus.Ok,
-            FirstIdOrOffset = first,
-            LastIdOrOffset = ComputeLastId(step, first, count),
-            SequenceStep = step,
-            IdempotencyKeyExpiresAtMs = keyExpiresAtMs,
-        };
-
-    internal static CommandResult CreateResultWithSequenceSettings(CommandStatus status, in SequenceState row) =>
-        new()
-        {
-            Status = status,
-            SequenceStart = row.StartId,
-            SequenceStep = row.Step,
-            LastIdOrOffset = row.LastId,
-            IdempotencyKeyRetentionMs = row.IdempotencyKeyRetentionMs,
-        };
+        CommandResult.Ok(new IssuedIds(first, ComputeLastId(step, first, count), step, keyExpiresAtMs));
 
     private static long ComputeLastId(long step, long first, int count) => first + ((count - 1) * step);
 
     /// <summary>
-    /// Keeps a key for the sequence's retention, but never shorter than the one before: the queue is in order of
+    /// Stores a key and returns when it expires. It never expires before an earlier key, because the queue is sorted by
     /// expiry.
     /// </summary>
     internal long StoreIdempotencyKey(
@@ -519,9 +463,9 @@ public sealed partial class SequenceTable : IStateMachineModule
             keys,
             IdempotencyRecord.Create(
                 _scratch,
-                RecordKind.SequenceIdempotencyKey,
+                (byte)SequenceRecordKind.SequenceIdempotencyKey,
                 key,
-                fingerprint,
+                fingerprint.PackedValue,
                 first,
                 expiresAtMs,
                 context.OwnerUserId
@@ -555,7 +499,7 @@ public sealed partial class SequenceTable : IStateMachineModule
         var sequence = new Sequence(row);
         _byName.Add(row.Name, sequence);
         _contentHash.Add(row);
-        _quotas.AddUsage(QuotaResource.Sequences, row.OwnerUserId, MemoryFootprint.ForSequence(row.Name.Length));
+        _quotas.AddUsage(QuotaResource.Sequences, row.OwnerUserId, SequenceFootprint.ForSequence(row.Name.Length));
         return sequence;
     }
 
@@ -585,21 +529,20 @@ public sealed partial class SequenceTable : IStateMachineModule
 /// <summary>One sequence in memory: its row, and its keys once it has some.</summary>
 internal sealed class Sequence(SequenceState row)
 {
-    /// <summary>
-    /// The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it in place, so that taking an id allocates nothing.
-    /// </summary>
+    /// <summary>The row. It is changed in place, together with the content hash.</summary>
     public SequenceState Row = row;
 
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
-    /// <summary>
-    /// What became of its numbers, for those that are printed; null for ids that are no more than that.
-    /// </summary>
+    /// <summary>The register of a sequence with a format. Null for a sequence of plain IDs.</summary>
     public Register? NumberRegister { get; set; }
 
-    /// <summary>The row as people see it: a register counts in its newest period.</summary>
+    /// <summary>The row as clients see it. A register shows the last ID of its latest period in use.</summary>
     public SequenceState RowWithEffectiveLastId =>
         NumberRegister?.LatestUsedOrNewestPeriod is { } newest ? Row with { LastId = newest.Row.LastIssuedId } : Row;
+
+    public SequenceSettings GetSettings(bool alreadyExisted) =>
+        new(Row.StartId, Row.Step, RowWithEffectiveLastId.LastId, Row.IdempotencyKeyRetentionMs, alreadyExisted);
 
     public IdempotencyKeyTable GetOrCreateIdempotencyKeys() => IdempotencyKeys ??= new IdempotencyKeyTable(Row.Name);
 }

@@ -73,14 +73,12 @@ internal sealed class SequenceTombstones
         return oldest;
     }
 
-    public TombstonesSnapshotSection CaptureSnapshot() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
+    public TombstonesSnapshotPart CaptureSnapshot() => new([.. _byOwner.Values.SelectMany(rows => rows)]);
 }
 
 /// <summary>The removed names at one position. They are written in the order of their removal.</summary>
-internal sealed class TombstonesSnapshotSection(TombstoneRow[] rows) : ISnapshotSection
+internal sealed class TombstonesSnapshotPart(TombstoneRow[] rows) : ISnapshotPart
 {
-    public RecordKind FirstRecordKind => RecordKind.RemovedSequence;
-
     public void WriteTo(StateSnapshotWriter writer)
     {
         Array.Sort(rows, static (x, y) => x.RemovedAtLogPosition.CompareTo(y.RemovedAtLogPosition));
@@ -103,7 +101,7 @@ internal readonly record struct TombstoneRow(
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.RemovedSequence);
+        writer.WriteByte((byte)SequenceRecordKind.RemovedSequence);
         writer.WriteUInt64(RemovedAtLogPosition);
         writer.WriteByte((byte)SequenceName.Length);
         Encoding.ASCII.GetBytes(SequenceName, writer.AppendSpan(SequenceName.Length));

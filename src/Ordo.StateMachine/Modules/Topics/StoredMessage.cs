@@ -29,7 +29,7 @@ public readonly record struct StoredMessage(
         ReadOnlySpan<byte> data
     )
     {
-        writer.WriteByte((byte)RecordKind.Message);
+        writer.WriteByte((byte)TopicRecordKind.Message);
         writer.WriteVarUInt64((ulong)offset);
         writer.WriteVarUInt64((ulong)wallClockMs);
         writer.WriteVarUInt64((ulong)timeMs);

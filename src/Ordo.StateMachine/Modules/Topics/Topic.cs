@@ -116,7 +116,7 @@ internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
     )
     {
         scratch.Clear();
-        scratch.WriteByte((byte)RecordKind.CheckpointPart);
+        scratch.WriteByte((byte)TopicRecordKind.CheckpointPart);
         scratch.WriteUInt64(uploadId);
         scratch.WriteUInt32((uint)partIndex);
         scratch.WriteUInt64(owner);
@@ -141,7 +141,7 @@ internal readonly record struct TopicRow(
 {
     public void WriteTo(ByteWriter writer)
     {
-        writer.WriteByte((byte)RecordKind.Topic);
+        writer.WriteByte((byte)TopicRecordKind.Topic);
         writer.WriteByte((byte)Name.Length);
         Encoding.ASCII.GetBytes(Name, writer.AppendSpan(Name.Length));
         writer.WriteUInt64(Id);

@@ -1,6 +1,7 @@
 using System;
 using System.Collections.Generic;
 using System.Linq;
+using System.Text;
 using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
@@ -9,19 +10,32 @@ namespace Ordo.StateMachine;
 public readonly record struct MessageContent(ReadOnlyMemory<byte> Data, string ContentType = "");
 
 /// <summary>A command on one topic.</summary>
-public abstract record TopicCommand(string TopicName) : Command;
+public abstract record TopicCommand(string TopicName) : Command
+{
+    public override string TargetName => TopicName;
+}
 
-/// <summary>
-/// Appends messages to a topic, all or none, one behind the other. With a key the same request is executed once.
-/// </summary>
+/// <summary>Appends messages with consecutive offsets to a topic, either all or none.</summary>
+/// <remarks>The payload of a success is <see cref="PublishedOffsets"/>.</remarks>
+/// <param name="ExpectedOffset">
+/// The offset that the first message must get, or null for any. Otherwise the command is rejected with
+/// <see cref="CommandStatus.OffsetMismatch"/>. A retry with the same idempotency key gets the stored result, whatever
+/// offset it expects.
+/// </param>
 public sealed record PublishCommand(
     string TopicName,
     IReadOnlyList<MessageContent> Messages,
     bool CreateIfMissing = true,
-    string? IdempotencyKey = null
+    string? IdempotencyKey = null,
+    long? ExpectedOffset = null
 ) : TopicCommand(TopicName)
 {
-    internal override CommandKind Kind => CommandKind.Publish;
+    internal static CommandDefinition<PublishCommand> Definition { get; } =
+        new(kind: 48, Permission.Write, static (name, ref reader) => PublishFields.Read(ref reader).ToCommand(name))
+        {
+            ValidateInPlace = PublishFields.IsValid,
+            NotifiesAllMembers = true,
+        };
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
@@ -31,11 +45,30 @@ public sealed record PublishCommand(
                 ? null
                 : $"Messages must be published 1 to {TopicRules.MaxMessagesPerPublish} at once, not {Messages.Count}."
         )
+        ?? (ExpectedOffset is { } expected ? TopicRules.ValidateOffset(expected) : null)
         ?? ValidateMessages();
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields()
+    {
+        yield return ("bytes", PayloadSizeBytes);
+        yield return ("messages", (long)Messages.Count);
+        if (ExpectedOffset is { } expected)
+        {
+            yield return ("expectOffset", expected);
+        }
+    }
+
+    internal override CommandDefinition GetDefinition() => Definition;
 
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(TopicName);
+        writer.WriteVarUInt64((ulong)(ExpectedOffset ?? 0));
+        WriteFingerprintedFields(writer);
+    }
+
+    /// <summary>Writes the fields that a retry with the same idempotency key must repeat.</summary>
+    internal void WriteFingerprintedFields(ByteWriter writer)
+    {
         writer.WriteBool(CreateIfMissing);
         writer.WriteString(IdempotencyKey ?? "");
         writer.WriteVarUInt64((ulong)Messages.Count);
@@ -73,19 +106,34 @@ public sealed record PublishCommand(
     }
 }
 
-/// <summary>
-/// Creates a topic, the same again changing nothing; or, with <paramref name="IsUpdate"/>, gives one other limits.
-/// </summary>
+/// <summary>Creates a topic or confirms that it exists. With <paramref name="IsUpdate"/>, changes its retention.</summary>
+/// <remarks>
+/// A writer may declare a topic that exists, and may create one that requires a checkpoint. Everything else requires
+/// the admin permission. The payload of a success is <see cref="ConfiguredTopic"/>.
+/// </remarks>
 public sealed record SetTopicCommand(string TopicName, TopicRetention Retention, bool IsUpdate = false)
     : TopicCommand(TopicName)
 {
-    internal override CommandKind Kind => CommandKind.SetTopic;
+    internal static CommandDefinition<SetTopicCommand> Definition { get; } =
+        new(kind: 49, Permission.Write, static (name, ref reader) =>
+            new(
+                name,
+                IsUpdate: reader.ReadBool(),
+                Retention: new TopicRetention(
+                    (long)reader.ReadVarUInt64(),
+                    (long)reader.ReadVarUInt64(),
+                    (long)reader.ReadVarUInt64(),
+                    reader.ReadBool()
+                )
+            )
+        );
 
     public override string? Validate() => TopicRules.ValidateName(TopicName) ?? Retention.Validate();
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(TopicName);
         writer.WriteBool(IsUpdate);
         writer.WriteVarUInt64((ulong)Retention.MaxMessages);
         writer.WriteVarUInt64((ulong)Retention.MaxBytes);
@@ -94,21 +142,20 @@ public sealed record SetTopicCommand(string TopicName, TopicRetention Retention,
     }
 }
 
-/// <summary>Removes a topic with all that belongs to it.</summary>
+/// <summary>Removes a topic with its messages, consumers, checkpoints and idempotency keys.</summary>
 public sealed record RemoveTopicCommand(string TopicName) : TopicCommand(TopicName)
 {
-    internal override CommandKind Kind => CommandKind.RemoveTopic;
+    internal static CommandDefinition<RemoveTopicCommand> Definition { get; } =
+        new(kind: 50, Permission.Admin, static (name, ref _) => new(name));
 
     public override string? Validate() => TopicRules.ValidateName(TopicName);
 
-    internal override void WriteFields(ByteWriter writer) => writer.WriteString(TopicName);
+    internal override CommandDefinition GetDefinition() => Definition;
 }
 
-/// <summary>Keeps the place of a reader under its name: the offset that it reads next; 0 forgets the reader.</summary>
-/// <param name="AllowRewind">Whether it may also go back, as when a person moves it; a late confirmation must not.</param>
-/// <param name="TopicId">
-/// The topic that the offset is of, so that it does not count for a later one of its name; 0 for whichever has it.
-/// </param>
+/// <summary>Stores the offset that a consumer reads next. The offset 0 removes the consumer.</summary>
+/// <param name="AllowRewind">Whether the offset may decrease. A late acknowledgment must not move it back.</param>
+/// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
 public sealed record SetConsumerOffsetCommand(
     string TopicName,
     string ConsumerName,
@@ -117,16 +164,20 @@ public sealed record SetConsumerOffsetCommand(
     ulong TopicId = 0
 ) : TopicCommand(TopicName)
 {
-    internal override CommandKind Kind => CommandKind.SetConsumerOffset;
+    internal static CommandDefinition<SetConsumerOffsetCommand> Definition { get; } =
+        new(kind: 51, Permission.Read, static (name, ref reader) =>
+            new(name, reader.ReadString(), (long)reader.ReadVarUInt64(), reader.ReadBool(), reader.ReadVarUInt64())
+        );
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
         ?? TopicRules.ValidateConsumerName(ConsumerName)
         ?? (NextOffset == 0 ? null : TopicRules.ValidateOffset(NextOffset));
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(TopicName);
         writer.WriteString(ConsumerName);
         writer.WriteVarUInt64((ulong)NextOffset);
         writer.WriteBool(AllowRewind);
@@ -134,29 +185,43 @@ public sealed record SetConsumerOffsetCommand(
     }
 }
 
-/// <summary>Lets replicas go on behind a message that they cannot apply (INVARIANTS 21).</summary>
+/// <summary>Marks a message that replicas cannot apply, so that they continue after it.</summary>
 /// <param name="TopicId">The topic that the offset is of; 0 for whichever has the name.</param>
 public sealed record SkipMessageCommand(string TopicName, long Offset, ulong TopicId = 0) : TopicCommand(TopicName)
 {
-    internal override CommandKind Kind => CommandKind.SkipMessage;
+    internal static CommandDefinition<SkipMessageCommand> Definition { get; } =
+        new(kind: 52, Permission.Admin, static (name, ref reader) =>
+            new(name, (long)reader.ReadVarUInt64(), reader.ReadVarUInt64())
+        );
 
     public override string? Validate() => TopicRules.ValidateName(TopicName) ?? TopicRules.ValidateOffset(Offset);
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(TopicName);
         writer.WriteVarUInt64((ulong)Offset);
         writer.WriteVarUInt64(TopicId);
     }
 }
 
-/// <summary>Brings one part of a checkpoint; part 0 begins a new one, in place of one that was not sealed.</summary>
+/// <summary>Uploads one part of a checkpoint. Part 0 starts a new upload, and replaces an unfinished one.</summary>
 public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int PartIndex, ReadOnlyMemory<byte> Data)
     : TopicCommand(TopicName)
 {
-    internal override CommandKind Kind => CommandKind.CheckpointPart;
+    internal static CommandDefinition<CheckpointPartCommand> Definition { get; } =
+        new(kind: 53, Permission.Write, static (name, ref reader) =>
+            new(
+                name,
+                reader.ReadUInt64(),
+                reader.ReadBoundedVarInt32(int.MaxValue),
+                reader.ReadLengthPrefixedBytes().ToArray()
+            )
+        );
 
     public override long PayloadSizeBytes => Data.Length;
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() => [("bytes", PayloadSizeBytes)];
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
@@ -166,9 +231,10 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
                 : $"A part of a checkpoint must be at most {TopicRules.MaxCheckpointPartBytes} bytes."
         );
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(TopicName);
         writer.WriteUInt64(UploadId);
         writer.WriteVarUInt64((ulong)PartIndex);
         writer.WriteLengthPrefixedBytes(Data.Span);
@@ -176,7 +242,7 @@ public sealed record CheckpointPartCommand(string TopicName, ulong UploadId, int
 }
 
 /// <summary>
-/// Makes the parts that came a checkpoint: a state that stands for all messages up to an offset (INVARIANTS 20).
+/// Turns the uploaded parts into a checkpoint, which is an application's state after all messages up to an offset.
 /// </summary>
 /// <param name="TopicId">The ID of the topic that the state was built from, or 0 for whichever topic has the name.</param>
 public sealed record SealCheckpointCommand(
@@ -187,19 +253,109 @@ public sealed record SealCheckpointCommand(
     ulong TopicId = 0
 ) : TopicCommand(TopicName)
 {
-    internal override CommandKind Kind => CommandKind.SealCheckpoint;
+    internal static CommandDefinition<SealCheckpointCommand> Definition { get; } =
+        new(kind: 54, Permission.Write, static (name, ref reader) =>
+            new(
+                name,
+                reader.ReadUInt64(),
+                reader.ReadBoundedVarInt32(int.MaxValue),
+                (long)reader.ReadVarUInt64(),
+                reader.ReadVarUInt64()
+            )
+        );
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
         ?? (PartCount >= 1 ? null : "A checkpoint must have a part.")
         ?? TopicRules.ValidateOffset(LastCoveredOffset);
 
+    internal override CommandDefinition GetDefinition() => Definition;
+
     internal override void WriteFields(ByteWriter writer)
     {
-        writer.WriteString(TopicName);
         writer.WriteUInt64(UploadId);
         writer.WriteVarUInt64((ulong)PartCount);
         writer.WriteVarUInt64((ulong)LastCoveredOffset);
         writer.WriteVarUInt64(TopicId);
+    }
+}
+
+/// <summary>The fields of a <see cref="PublishCommand"/>, read in place.</summary>
+internal readonly ref struct PublishFields
+{
+    /// <summary>The offset that the first message must get, or 0 for any.</summary>
+    public long ExpectedOffset { get; private init; }
+
+    /// <summary>The bytes that <see cref="PublishCommand.WriteFingerprintedFields"/> wrote.</summary>
+    public ReadOnlySpan<byte> FingerprintedFields { get; private init; }
+
+    public bool CreateIfMissing { get; private init; }
+
+    /// <summary>Empty if the request has no key.</summary>
+    public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
+
+    public int MessageCount { get; private init; }
+
+    /// <summary>The encoded messages. Read them with <see cref="ReadMessage"/>.</summary>
+    public ReadOnlySpan<byte> Payload { get; private init; }
+
+    public static PublishFields Read(scoped ref ByteReader reader)
+    {
+        var expectedOffset = (long)reader.ReadVarUInt64();
+        var lookahead = reader;
+        return new PublishFields
+        {
+            ExpectedOffset = expectedOffset,
+            FingerprintedFields = lookahead.ReadBytes(lookahead.RemainingBytes),
+            CreateIfMissing = reader.ReadBool(),
+            IdempotencyKey = reader.ReadLengthPrefixedBytes(),
+            MessageCount = reader.ReadBoundedVarInt32(TopicRules.MaxMessagesPerPublish),
+            Payload = reader.ReadBytes(reader.RemainingBytes),
+        };
+    }
+
+    public static void ReadMessage(
+        scoped ref ByteReader reader,
+        out ReadOnlySpan<byte> type,
+        out ReadOnlySpan<byte> data
+    )
+    {
+        type = reader.ReadLengthPrefixedBytes();
+        data = reader.ReadLengthPrefixedBytes();
+        if (!TopicRules.IsValidContentType(type) || data.Length > TopicRules.MaxMessageBytes)
+        {
+            reader.MarkFailed();
+        }
+    }
+
+    public static bool IsValid(ReadOnlySpan<byte> name, ReadOnlySpan<byte> fields)
+    {
+        var reader = new ByteReader(fields);
+        var request = Read(ref reader);
+        var messages = new ByteReader(request.Payload);
+        for (var remaining = request.MessageCount; remaining > 0; remaining--)
+        {
+            ReadMessage(ref messages, out _, out _);
+        }
+
+        return reader.IsFullyConsumed
+            && messages.IsFullyConsumed
+            && ResourceNameRules.IsValid(name)
+            && request is { ExpectedOffset: >= 0, MessageCount: > 0 }
+            && (request.IdempotencyKey.IsEmpty || IdempotencyKeyRules.IsValid(request.IdempotencyKey));
+    }
+
+    public PublishCommand ToCommand(string name)
+    {
+        var messages = new MessageContent[MessageCount];
+        var reader = new ByteReader(Payload);
+        for (var index = 0; index < messages.Length; index++)
+        {
+            ReadMessage(ref reader, out var type, out var data);
+            messages[index] = new MessageContent(data.ToArray(), Encoding.ASCII.GetString(type));
+        }
+
+        var key = IdempotencyKey.IsEmpty ? null : Encoding.ASCII.GetString(IdempotencyKey);
+        return new PublishCommand(name, messages, CreateIfMissing, key, ExpectedOffset == 0 ? null : ExpectedOffset);
     }
 }

@@ -19,6 +19,9 @@ public static class TopicRules
     /// <summary>The longest part in which a checkpoint comes, in bytes.</summary>
     public const int MaxCheckpointPartBytes = 512 * 1024;
 
+    /// <summary>The maximum number of messages that one read returns.</summary>
+    public const int MaxPageMessages = 1000;
+
     private const int MaxContentTypeLength = 200;
 
     public static string? ValidateName(string? name) => ResourceNameRules.Validate(name, "topic");

@@ -6,25 +6,17 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-// What readers ask, and how topics get into an image and out of it.
-public sealed partial class TopicTable
+// The reads of topics, and their snapshot section.
+internal sealed partial class TopicTable
 {
-    /// <summary>The most messages, and about the most bytes, that one read gives.</summary>
-    public const int MaxPageMessages = 1000;
-
     private const int MaxPageBytes = 256 * 1024; // Enough for one efficient write, and little for a reader that pauses.
 
     private Topic? _lastLoadedTopic;
 
-    /// <summary>
-    /// Ties an offset without a topic ID to the topic that has the name now. A read does this before it waits, so that
-    /// it notices if the topic is replaced in the meantime.
-    /// </summary>
     public TopicCursor BindCursorToTopicId(string name, TopicCursor cursor) =>
         cursor.TopicId == 0 && _topics.TryGet(name, out var topic) ? cursor with { TopicId = topic.Row.Id } : cursor;
 
-    /// <summary>Reads from a cursor. Returns null if the cursor is exactly at the end of the topic.</summary>
-    public TopicPage? ReadPage(string name, TopicCursor cursor, int limit = MaxPageMessages)
+    public TopicPage? ReadPage(string name, TopicCursor cursor, int limit)
     {
         if (!_topics.TryGet(name, out var topic))
         {
@@ -54,7 +46,9 @@ public sealed partial class TopicTable
         var next = cursor.NextOffset;
         for (
             long bytes = 0;
-            next < log.NextOffset && messages.Count < Math.Min(limit, MaxPageMessages) && bytes < MaxPageBytes;
+            next < log.NextOffset
+                && messages.Count < Math.Min(limit, TopicRules.MaxPageMessages)
+                && bytes < MaxPageBytes;
             next++
         )
         {
@@ -69,7 +63,6 @@ public sealed partial class TopicTable
         };
     }
 
-    /// <summary>The newest checkpoint, or that of an offset; null when there is none.</summary>
     public TopicCheckpoint? FindCheckpoint(string name, long offset = 0) =>
         _topics.TryGet(name, out var topic)
         && topic.Checkpoints.FindLast(checkpoint => offset == 0 || checkpoint.LastCoveredOffset == offset) is { } found
@@ -78,9 +71,6 @@ public sealed partial class TopicTable
 
     public TopicDescription? Find(string name) => _topics.TryGet(name, out var topic) ? Describe(topic) : null;
 
-    /// <summary>
-    /// Up to <paramref name="limit"/> topics whose names come after <paramref name="after"/>, in ordinal order.
-    /// </summary>
     public IReadOnlyList<TopicDescription> List(string after, int limit) =>
         [.. _topics.EnumerateAfter(after).Take(limit).Select(Describe)];
 
@@ -108,64 +98,80 @@ public sealed partial class TopicTable
             )
         );
 
-    bool IStateMachineModule.TryFindStoredResult(Command command, ulong digest, long timeMs, out CommandResult result)
+    public override CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs)
     {
-        result = default;
         Span<byte> bytes = stackalloc byte[IdempotencyKeyRules.MaxLength];
         if (
             command is not PublishCommand { IdempotencyKey: { } key } publish
             || !_topics.TryGet(publish.TopicName, out var topic)
             || topic.IdempotencyKeys is not { } keys
-            || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], timeMs, out var keyRecord)
-            || keyRecord.ReadFields().Request.PackedValue != digest
+            || !keys.TryFind(bytes[..Encoding.ASCII.GetBytes(key, bytes)], clusterTimeMs, out var keyRecord)
+            || keyRecord.ReadFields().Fingerprint != ComputeFingerprint(publish)
         )
         {
-            return false;
+            return null;
         }
 
-        result = CreateReplayedResult(keyRecord, publish.Messages.Count) with { IsReplayedByIdempotencyKey = false };
-        return true;
+        return CreateReplayedResult(keyRecord, publish.Messages.Count) with
+        {
+            Replay = ReplaySource.None,
+        };
     }
 
-    void IStateMachineModule.AddSnapshotSections(ICollection<ISnapshotSection> sections)
+    private static ulong ComputeFingerprint(PublishCommand publish)
+    {
+        var writer = new ByteWriter();
+        publish.WriteFingerprintedFields(writer);
+        return Hash64.Compute(writer.WrittenSpan);
+    }
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
     {
         if (Count > 0)
         {
-            sections.Add(
-                new TopicsSnapshotSection([
-                    .. _topics.EnumerateAfter("").Select(TopicsSnapshotSection.TopicSnapshotEntry.FromTopic),
+            parts.Add(
+                new TopicsSnapshotPart([
+                    .. _topics.EnumerateAfter("").Select(TopicsSnapshotPart.TopicSnapshotEntry.FromTopic),
                 ])
             );
         }
     }
 
-    bool? IStateMachineModule.TryLoadSnapshotRecord(
-        RecordKind kind,
+    /// <summary>The kinds ascend within each topic, except that a seal is followed by the next checkpoint.</summary>
+    public override bool CanRecordFollow(byte previousKind, byte kind) =>
+        kind >= previousKind
+        || ((TopicRecordKind)previousKind, (TopicRecordKind)kind)
+            is
+                (_, TopicRecordKind.Topic)
+                or
+                (TopicRecordKind.CheckpointSeal, TopicRecordKind.CheckpointPart);
+
+    public override bool TryLoadRecord(
+        byte kind,
         ref ByteReader fields,
         ReadOnlySpan<byte> record,
         CommandContext context
     )
     {
-        if (kind == RecordKind.Topic)
+        if (kind == (byte)TopicRecordKind.Topic)
         {
             return TopicRow.Read(ref fields) is var row && !fields.HasFailed && TryLoadTopic(row);
         }
 
-        return kind < RecordKind.Topic || _lastLoadedTopic is not { } topic
-            ? null
-            : kind switch
+        return _lastLoadedTopic is { } topic
+            && (TopicRecordKind)kind switch
             {
-                RecordKind.Message => TryLoadMessage(topic, record, ref fields),
-                RecordKind.TopicIdempotencyKey => TryLoadIdempotencyKey(topic, record, ref fields),
-                RecordKind.Consumer => TryLoadConsumer(topic, ref fields),
-                RecordKind.SkippedMessage => TryLoadSkippedOffset(topic, (long)fields.ReadUInt64()),
-                RecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
-                RecordKind.CheckpointSeal => TryLoadCheckpointSeal(
+                TopicRecordKind.Message => TryLoadMessage(topic, record, ref fields),
+                TopicRecordKind.TopicIdempotencyKey => TryLoadIdempotencyKey(topic, record, ref fields),
+                TopicRecordKind.Consumer => TryLoadConsumer(topic, ref fields),
+                TopicRecordKind.SkippedMessage => TryLoadSkippedOffset(topic, (long)fields.ReadUInt64()),
+                TopicRecordKind.CheckpointPart => TryLoadCheckpointPart(topic, record, ref fields),
+                TopicRecordKind.CheckpointSeal => TryLoadCheckpointSeal(
                     topic,
                     fields.ReadUInt64(),
                     (long)fields.ReadUInt64()
                 ),
-                _ => null,
+                _ => false,
             };
     }
 

@@ -1,5 +1,6 @@
 using System;
 using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
 using System.Linq;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -7,8 +8,8 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>All topics, and what each command does to them. What readers ask stands in the other half.</summary>
-public sealed partial class TopicTable : IStateMachineModule
+/// <summary>The module for topics, which are named and totally ordered lists of messages.</summary>
+internal sealed partial class TopicTable(ModuleServices services) : StateModule, ITopicsView
 {
     /// <summary>
     /// Checkpoints may exceed the quota by this much. A checkpoint allows messages to be trimmed, so it must still fit
@@ -20,37 +21,24 @@ public sealed partial class TopicTable : IStateMachineModule
     private readonly SortedSet<ExpiryQueueEntry> _messageExpiryQueue = []; // Topics whose first message goes by its age, the next one first.
     private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
     private readonly ByteWriter _scratch = new();
-    private readonly IncrementalStateHash _contentHash;
-    private readonly StateLimits _limits;
-    private readonly QuotaTable _quotas;
-    private readonly IdempotencyKeyStore _idempotencyKeys;
-    private readonly HashSet<string> _changedTopicNames;
+    private readonly IncrementalStateHash _contentHash = services.ContentHash;
+    private readonly StateLimits _limits = services.Limits;
+    private readonly QuotaTable _quotas = services.Quotas;
+    private readonly IdempotencyKeyStore _idempotencyKeys = services.IdempotencyKeys;
 
-    internal TopicTable(
-        IncrementalStateHash contentHash,
-        StateLimits limits,
-        QuotaTable quotas,
-        IdempotencyKeyStore keys,
-        HashSet<string> changedTopics
-    ) =>
-        (_contentHash, _limits, _quotas, _idempotencyKeys, _changedTopicNames) = (
-            contentHash,
-            limits,
-            quotas,
-            keys,
-            changedTopics
-        );
+    public override string SectionName => "topics";
 
     public int Count => _topics.Count;
 
-    /// <summary>What all topics take, in bytes.</summary>
     public long TotalSizeBytes => _quotas.GetUsage(QuotaResource.Messages).MemoryBytes;
 
-    void IStateMachineModule.RemoveExpired(long timeMs)
+    public override void RemoveExpired(CommandContext context)
     {
         for (
             var remaining = _limits.MaxMessagesExpiredPerCommand;
-            remaining > 0 && _messageExpiryQueue.Count > 0 && _messageExpiryQueue.Min.ExpiresAtMs <= timeMs;
+            remaining > 0
+                && _messageExpiryQueue.Count > 0
+                && _messageExpiryQueue.Min.ExpiresAtMs <= context.ClusterTimeMs;
             remaining--
         )
         {
@@ -59,124 +47,116 @@ public sealed partial class TopicTable : IStateMachineModule
         }
     }
 
-    CommandResult IStateMachineModule.ExecuteCommand(in EncodedCommand command, CommandContext context)
+    public override void Register(ModuleRegistry registry)
     {
-        var fields = command.FieldReader;
-        var request = TopicCommandFields.Read(command.Kind, ref fields);
-        var wallClockMs = command.Header.WallClockMs.GetValueOrDefault();
-        if (command.Kind == CommandKind.Publish)
-        {
-            var digest = request.IdempotencyKey.IsEmpty ? 0 : StoredResponse.ComputeRequestDigest(command.Body);
-            return Publish(request, digest, wallClockMs, context);
-        }
-
-        if (command.Kind == CommandKind.SetTopic)
-        {
-            return CreateOrUpdate(request, wallClockMs, context);
-        }
-
-        if (
-            _topics.Find(request.TopicName) is not { } topic
-            || (request.TopicId != 0 && request.TopicId != topic.Row.Id)
-        )
-        {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
-        }
-
-        return command.Kind switch
-        {
-            CommandKind.RemoveTopic => CommandResult.FromStatus(Remove(topic)),
-            CommandKind.SetConsumerOffset => SetConsumerOffset(topic, request, context),
-            CommandKind.SkipMessage => CommandResult.FromStatus(SkipMessage(topic, request.MessageOffset)),
-            CommandKind.CheckpointPart => AddCheckpointPart(topic, request, context),
-            _ => CommandResult.FromStatus(SealCheckpoint(topic, request, context.ClusterTimeMs)),
-        };
+        registry.AddInPlaceCommand(PublishCommand.Definition, Publish);
+        registry.AddCommand(SetTopicCommand.Definition, CreateOrUpdate);
+        registry.AddCommand(RemoveTopicCommand.Definition, Remove);
+        registry.AddCommand(SetConsumerOffsetCommand.Definition, SetConsumerOffset);
+        registry.AddCommand(SkipMessageCommand.Definition, SkipMessage);
+        registry.AddCommand(CheckpointPartCommand.Definition, AddCheckpointPart);
+        registry.AddCommand(SealCheckpointCommand.Definition, SealCheckpoint);
+        registry.AddResults(PublishedOffsets.Definition, NextTopicOffset.Definition, ConfiguredTopic.Definition);
+        registry.AddView<ITopicsView>(this);
     }
 
-    /// <summary>
-    /// Gives each topic a new ID, so that cursors from before a restore are rejected.
-    /// </summary>
-    /// <param name="position">The first of as many unused log positions as there are topics.</param>
-    /// <param name="wallClockMs">The time of the restore, in Unix milliseconds.</param>
-    internal void RegenerateTopicIds(ulong position, long wallClockMs)
+    /// <summary>Gives each topic a new ID, so that cursors from before the restore are rejected.</summary>
+    public override void OnRestore(CommandContext context)
     {
+        // The restore skips the positions below the new one, so no command will derive an ID from them.
+        var position = context.LogPosition - (ulong)Count;
         foreach (var topic in _topics.EnumerateAfter(""))
         {
             _contentHash.ReplaceRecordAndUpdateHash(
                 ref topic.Row,
                 topic.Row with
                 {
-                    Id = TopicIds.Create(position++, wallClockMs),
+                    Id = TopicIds.Create(position++, context.WallClockMs),
                 }
             );
         }
     }
 
-    /// <summary>Appends messages, or tells what the key got before. Refusals come first.</summary>
-    private CommandResult Publish(in TopicCommandFields request, ulong digest, long wallClockMs, CommandContext context)
+    /// <summary>Finds the topic of a command, or returns the rejection.</summary>
+    /// <param name="topicId">The ID that the topic must have, or 0 for any.</param>
+    private bool TryFindTopic(
+        string name,
+        ulong topicId,
+        [NotNullWhen(true)] out Topic? topic,
+        out CommandResult rejection
+    )
     {
-        var topic = _topics.Find(request.TopicName);
+        rejection = CommandResult.FromStatus(topicId == 0 ? CommandStatus.TopicNotFound : CommandStatus.TopicReplaced);
+        return _topics.TryGet(name, out topic) && (topicId == 0 || topicId == topic.Row.Id);
+    }
+
+    /// <summary>Appends messages, or replays the result of the key.</summary>
+    private CommandResult Publish(in EncodedCommand command, CommandContext context)
+    {
+        var reader = new ByteReader(command.Fields);
+        var request = PublishFields.Read(ref reader);
+        var digest = request.IdempotencyKey.IsEmpty ? 0 : Hash64.Compute(request.FingerprintedFields);
+        var topic = _topics.Find(command.TargetName);
         if (
             topic?.IdempotencyKeys is { } keys
             && !request.IdempotencyKey.IsEmpty
             && keys.TryFind(request.IdempotencyKey, context.ClusterTimeMs, out var keyRecord)
         )
         {
-            return keyRecord.ReadFields().Request.PackedValue == digest
-                ? CreateReplayedResult(keyRecord, request.ItemCountOrPartIndex)
-                : CommandResult.FromStatus(CommandStatus.IdempotencyKeyReused) with
-                {
-                    IdempotencyKeyExpiresAtMs = keyRecord.ExpiresAtMs,
-                };
+            return keyRecord.ReadFields().Fingerprint == digest
+                ? CreateReplayedResult(keyRecord, request.MessageCount)
+                : new ReusedIdempotencyKey(keyRecord.ExpiresAtMs).ToResult();
         }
 
-        if (topic is null && !request.CommandSpecificFlag)
+        if (topic is null && !request.CreateIfMissing)
         {
-            return CommandResult.FromStatus(CommandStatus.NotFound);
+            return CommandResult.FromStatus(CommandStatus.TopicNotFound);
+        }
+
+        // This check follows the replay, because a retry must not fail on the offset that its own messages have taken.
+        // It precedes the quota check, which can trim messages.
+        var first = topic?.Messages.NextOffset ?? 1;
+        if (request.ExpectedOffset != 0 && request.ExpectedOffset != first)
+        {
+            return CommandResult.FromStatus(CommandStatus.OffsetMismatch, new NextTopicOffset(first));
         }
 
         var quotaResult = _idempotencyKeys.CheckQuota(request.IdempotencyKey, context)
-            ?? (topic is null ? CheckTopicQuota(request.TopicName.Length, context) : null)
+            ?? (topic is null ? CheckTopicQuota(command.TargetName.Length, context) : null)
             ?? TrimAndCheckQuotaForPublish(topic, request, context);
         if (quotaResult is { } rejection)
         {
             return rejection;
         }
 
-        topic ??= AddNewTopic(Encoding.ASCII.GetString(request.TopicName), retention: default, wallClockMs, context);
-        var first = topic.Messages.NextOffset;
-        AppendMessages(topic, request, wallClockMs, context);
+        topic ??= AddNewTopic(Encoding.ASCII.GetString(command.TargetName), retention: default, context);
+        AppendMessages(topic, request, context);
         var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages;
-        if (excess > 0 || topic.Messages.Count == request.ItemCountOrPartIndex)
+        if (excess > 0 || topic.Messages.Count == request.MessageCount)
         {
             TrimMessages(topic, excess); // Otherwise the first message is the one that it was.
         }
 
-        return new CommandResult
-        {
-            Status = CommandStatus.Ok,
-            FirstIdOrOffset = first,
-            LastIdOrOffset = topic.LastOffset,
-            SequenceStep = 1,
-            IdempotencyKeyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context),
-        };
+        var keyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context);
+        context.Emit(new MessagesPublished(topic.Row.Name, first, request.MessageCount));
+        return CommandResult.Ok(new PublishedOffsets(first, topic.LastOffset, keyExpiresAtMs));
     }
 
     private CommandResult? CheckTopicQuota(int nameLength, CommandContext context) =>
-        _quotas.CheckQuota(QuotaResource.Topics, context.User, MemoryFootprint.ForTopic(nameLength));
+        _quotas.CheckQuota(QuotaResource.Topics, context.User, TopicFootprint.ForTopic(nameLength));
 
-    private void AppendMessages(Topic topic, in TopicCommandFields request, long wallClockMs, CommandContext context)
+    private void AppendMessages(Topic topic, in PublishFields request, CommandContext context)
     {
         var reader = new ByteReader(request.Payload);
         var bytesBefore = topic.Messages.SizeBytes;
-        for (var remaining = request.ItemCountOrPartIndex; remaining > 0; remaining--)
+        for (var remaining = request.MessageCount; remaining > 0; remaining--)
         {
-            TopicCommandFields.ReadMessage(ref reader, out var type, out var data);
+            PublishFields.ReadMessage(ref reader, out var type, out var data);
             _scratch.Clear();
             StoredMessage.WriteRecord(
                 _scratch,
                 topic.Messages.NextOffset,
-                wallClockMs,
+                context.WallClockMs,
                 context.ClusterTimeMs,
                 context.OwnerUserId,
                 type,
@@ -187,49 +167,46 @@ public sealed partial class TopicTable : IStateMachineModule
         }
 
         ChargeMessageQuota(topic, context.OwnerUserId, topic.Messages.SizeBytes - bytesBefore);
-        _changedTopicNames.Add(topic.Row.Name);
     }
 
     /// <summary>
-    /// Creates a topic, finds it created just so, or gives it other limits, which may let messages go at once.
+    /// Creates a topic, checks that the existing one has the requested retention, or changes the retention. A change
+    /// can trim messages at once.
     /// </summary>
-    private CommandResult CreateOrUpdate(in TopicCommandFields request, long wallClockMs, CommandContext context)
+    private CommandResult CreateOrUpdate(SetTopicCommand request, CommandContext context)
     {
-        var name = Encoding.ASCII.GetString(request.TopicName);
-        if (request.CommandSpecificFlag && !context.HasAdminPermissionOn(name))
+        var name = request.TopicName;
+        if (request.IsUpdate && !context.HasAdminPermissionOn(name))
         {
-            return CommandResult.FromStatus(CommandStatus.Forbidden);
+            return CommandResult.Forbidden;
         }
 
-        if (_topics.Find(request.TopicName) is not { } topic)
+        if (!_topics.TryGet(name, out var topic))
         {
-            return request.CommandSpecificFlag
-                ? CommandResult.FromStatus(CommandStatus.NotFound)
-                : Create(name, request.Retention, wallClockMs, context);
+            return request.IsUpdate
+                ? CommandResult.FromStatus(CommandStatus.TopicNotFound)
+                : Create(name, request.Retention, context);
         }
 
-        if (!request.CommandSpecificFlag)
+        if (!request.IsUpdate)
         {
-            return CommandResult.FromStatus(
-                topic.Row.Retention == request.Retention ? CommandStatus.Ok : CommandStatus.ConfigurationMismatch
-            ) with
-            {
-                AlreadyExisted = true,
-            };
+            return topic.Row.Retention == request.Retention
+                ? CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true))
+                : CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
         }
 
         _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Retention = request.Retention });
         TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages);
-        return CommandResult.FromStatus(CommandStatus.Ok) with { AlreadyExisted = true };
+        return CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
     }
 
-    private CommandResult Create(string name, TopicRetention retention, long wallClockMs, CommandContext context)
+    private CommandResult Create(string name, TopicRetention retention, CommandContext context)
     {
         // The write permission is enough for the topic of a replica. That topic trims only what a checkpoint covers,
         // and a writer can already create topics by publishing, and save checkpoints.
         if (!retention.RequireCheckpoint && !context.HasAdminPermissionOn(name))
         {
-            return CommandResult.FromStatus(CommandStatus.Forbidden);
+            return CommandResult.Forbidden;
         }
 
         if (CheckTopicQuota(name.Length, context) is { } rejection)
@@ -237,12 +214,17 @@ public sealed partial class TopicTable : IStateMachineModule
             return rejection;
         }
 
-        AddNewTopic(name, retention, wallClockMs, context);
-        return CommandResult.FromStatus(CommandStatus.Ok);
+        AddNewTopic(name, retention, context);
+        return CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: false));
     }
 
-    private CommandStatus Remove(Topic topic)
+    private CommandResult Remove(RemoveTopicCommand request, CommandContext context)
     {
+        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
+        {
+            return notFound;
+        }
+
         if (topic.IdempotencyKeys is { } keys)
         {
             _idempotencyKeys.RemoveTable(keys);
@@ -253,7 +235,7 @@ public sealed partial class TopicTable : IStateMachineModule
         _quotas.SubtractUsage(
             QuotaResource.Topics,
             topic.Row.OwnerUserId,
-            MemoryFootprint.ForTopic(topic.Row.Name.Length)
+            TopicFootprint.ForTopic(topic.Row.Name.Length)
         );
         foreach (var checkpoint in topic.Checkpoints.Append(topic.UploadingCheckpoint).OfType<Checkpoint>())
         {
@@ -262,7 +244,7 @@ public sealed partial class TopicTable : IStateMachineModule
 
         foreach (var (owner, bytes) in topic.SizeBytesByOwnerUserId)
         {
-            _quotas.SubtractUsage(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
+            _quotas.SubtractUsage(QuotaResource.Messages, owner, TopicFootprint.ForMessages(bytes));
         }
 
         foreach (var (name, consumer) in topic.Consumers)
@@ -270,7 +252,7 @@ public sealed partial class TopicTable : IStateMachineModule
             _quotas.SubtractUsage(
                 QuotaResource.Consumers,
                 consumer.OwnerUserId,
-                MemoryFootprint.ForConsumer(name.Length)
+                TopicFootprint.ForConsumer(name.Length)
             );
         }
 
@@ -281,107 +263,122 @@ public sealed partial class TopicTable : IStateMachineModule
         }
 
         _topics.Remove(topic.Row.Name);
-        _changedTopicNames.Add(topic.Row.Name);
-        return CommandStatus.Ok;
+        context.Emit(new TopicRemoved(topic.Row.Name));
+        return CommandResult.Ok();
     }
 
     /// <summary>Creates a consumer, moves its cursor, or removes it if the offset is 0.</summary>
-    private CommandResult SetConsumerOffset(Topic topic, in TopicCommandFields request, CommandContext context)
+    private CommandResult SetConsumerOffset(SetConsumerOffsetCommand request, CommandContext context)
     {
-        if (request.MessageOffset > topic.Messages.NextOffset)
+        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
         {
-            return CommandResult.FromStatus(CommandStatus.MessageNotFound); // The consumer would skip messages that are not published yet.
+            return notFound;
         }
 
-        var name = Encoding.ASCII.GetString(request.ConsumerName);
+        if (request.NextOffset > topic.Messages.NextOffset)
+        {
+            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd);
+        }
+
+        var name = request.ConsumerName;
         if (!topic.Consumers.TryGetValue(name, out var consumer))
         {
-            if (request.MessageOffset == 0)
+            if (request.NextOffset == 0)
             {
-                return CommandResult.FromStatus(CommandStatus.MessageNotFound);
+                return CommandResult.FromStatus(CommandStatus.ConsumerNotFound);
             }
 
             if (
-                _quotas.CheckQuota(QuotaResource.Consumers, context.User, MemoryFootprint.ForConsumer(name.Length)) is
+                _quotas.CheckQuota(QuotaResource.Consumers, context.User, TopicFootprint.ForConsumer(name.Length)) is
                 { } rejection
             )
             {
                 return rejection;
             }
 
-            AddConsumer(topic, name, new ConsumerState(request.MessageOffset, context.OwnerUserId));
-            return CommandResult.FromStatus(CommandStatus.Ok);
+            AddConsumer(topic, name, new ConsumerState(request.NextOffset, context.OwnerUserId));
+            return CommandResult.Ok();
         }
 
-        if (!request.CommandSpecificFlag && request.MessageOffset <= consumer.NextOffset && request.MessageOffset > 0)
+        if (!request.AllowRewind && request.NextOffset <= consumer.NextOffset && request.NextOffset > 0)
         {
-            return CommandResult.FromStatus(CommandStatus.Ok); // An acknowledgment that arrived late.
+            return CommandResult.Ok(); // An acknowledgment that arrived late.
         }
 
         topic.Consumers.Remove(name);
         RemoveFromContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.SubtractUsage(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
-        if (request.MessageOffset > 0)
+        _quotas.SubtractUsage(QuotaResource.Consumers, consumer.OwnerUserId, TopicFootprint.ForConsumer(name.Length));
+        if (request.NextOffset > 0)
         {
-            AddConsumer(topic, name, consumer with { NextOffset = request.MessageOffset });
+            AddConsumer(topic, name, consumer with { NextOffset = request.NextOffset });
         }
 
-        return CommandResult.FromStatus(CommandStatus.Ok);
+        return CommandResult.Ok();
     }
 
     private void AddConsumer(Topic topic, string name, ConsumerState consumer)
     {
         topic.Consumers.Add(name, consumer);
         AddToContentHash(topic, ComputeRecordHash(topic, name, consumer));
-        _quotas.AddUsage(QuotaResource.Consumers, consumer.OwnerUserId, MemoryFootprint.ForConsumer(name.Length));
+        _quotas.AddUsage(QuotaResource.Consumers, consumer.OwnerUserId, TopicFootprint.ForConsumer(name.Length));
     }
 
-    private CommandStatus SkipMessage(Topic topic, long offset)
+    private CommandResult SkipMessage(SkipMessageCommand request, CommandContext context)
     {
+        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
+        {
+            return notFound;
+        }
+
+        var offset = request.Offset;
         if (offset < topic.Messages.FirstOffset || offset >= topic.Messages.NextOffset)
         {
-            return CommandStatus.MessageNotFound;
+            return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
         if (topic.Checkpoints.Count > 0 && offset <= topic.Checkpoints[^1].LastCoveredOffset)
         {
-            return topic.SkippedOffsets.Contains(offset) ? CommandStatus.Ok : CommandStatus.CheckpointOutdated; // A replica has applied it.
+            return topic.SkippedOffsets.Contains(offset)
+                ? CommandResult.Ok()
+                : CommandResult.FromStatus(CommandStatus.MessageAlreadyApplied);
         }
 
         if (topic.SkippedOffsets.Add(offset))
         {
             AddToContentHash(topic, ComputeRecordHash(topic, offset));
-            _changedTopicNames.Add(topic.Row.Name);
+            context.Emit(new MessageSkipped(topic.Row.Name, offset));
         }
 
-        return CommandStatus.Ok;
+        return CommandResult.Ok();
     }
 
-    private CommandResult AddCheckpointPart(Topic topic, in TopicCommandFields request, CommandContext context)
+    private CommandResult AddCheckpointPart(CheckpointPartCommand request, CommandContext context)
     {
-        var pendingUpload = request.ItemCountOrPartIndex == 0 ? null : topic.UploadingCheckpoint;
+        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
+        {
+            return notFound;
+        }
+
+        var pendingUpload = request.PartIndex == 0 ? null : topic.UploadingCheckpoint;
         if (
-            request.ItemCountOrPartIndex > 0
-            && (
-                pendingUpload?.UploadId != request.CheckpointUploadId
-                || pendingUpload.PartRecords.Count != request.ItemCountOrPartIndex
-            )
+            request.PartIndex > 0
+            && (pendingUpload?.UploadId != request.UploadId || pendingUpload.PartRecords.Count != request.PartIndex)
         )
         {
             return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
-        long bytes = Checkpoint.PartHeaderBytes + request.Payload.Length;
+        long bytes = Checkpoint.PartHeaderBytes + request.Data.Length;
         if ((pendingUpload?.SizeBytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes)
         {
-            return CommandResult.FromStatus(CommandStatus.MessageQuotaExceeded);
+            return new ExceededQuota(QuotaResource.Messages, QuotaScope.Cluster).ToResult();
         }
 
         if (
             _quotas.CheckQuota(
                 QuotaResource.Topics,
                 context.User,
-                MemoryFootprint.PerCheckpointPart,
+                TopicFootprint.PerCheckpointPart,
                 CheckpointQuotaOveragePercent
             ) is
             { } tooManyParts
@@ -404,7 +401,7 @@ public sealed partial class TopicTable : IStateMachineModule
             && _quotas.CheckQuota(
                 QuotaResource.Messages,
                 context.User,
-                MemoryFootprint.ForMessages(bytes),
+                TopicFootprint.ForMessages(bytes),
                 CheckpointQuotaOveragePercent
             )
                 is { } rejection
@@ -420,13 +417,13 @@ public sealed partial class TopicTable : IStateMachineModule
 
         var record = Checkpoint.CreatePartRecord(
             _scratch,
-            request.CheckpointUploadId,
-            request.ItemCountOrPartIndex,
+            request.UploadId,
+            request.PartIndex,
             context.OwnerUserId,
-            request.Payload
+            request.Data.Span
         );
-        AddCheckpointPart(topic, request.CheckpointUploadId, record);
-        return CommandResult.FromStatus(CommandStatus.Ok);
+        AddCheckpointPart(topic, request.UploadId, record);
+        return CommandResult.Ok();
     }
 
     private void AddCheckpointPart(Topic topic, ulong uploadId, byte[] record)
@@ -434,39 +431,45 @@ public sealed partial class TopicTable : IStateMachineModule
         topic.UploadingCheckpoint ??= new Checkpoint(uploadId, LastCoveredOffset: 0);
         AddToContentHash(topic, topic.UploadingCheckpoint.AddPart(record, topic.HashSeed));
         ChargeMessageQuota(topic, Checkpoint.ReadOwnerUserId(record), record.Length);
-        _quotas.AddUsage(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(record), MemoryFootprint.PerCheckpointPart);
+        _quotas.AddUsage(QuotaResource.Topics, Checkpoint.ReadOwnerUserId(record), TopicFootprint.PerCheckpointPart);
     }
 
-    private CommandStatus SealCheckpoint(Topic topic, in TopicCommandFields request, long timeMs)
+    private CommandResult SealCheckpoint(SealCheckpointCommand request, CommandContext context)
     {
+        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
+        {
+            return notFound;
+        }
+
         if (
             topic.UploadingCheckpoint is not { } upload
-            || upload.UploadId != request.CheckpointUploadId
-            || upload.PartRecords.Count != request.ItemCountOrPartIndex
+            || upload.UploadId != request.UploadId
+            || upload.PartRecords.Count != request.PartCount
         )
         {
-            return CommandStatus.CheckpointIncomplete;
+            return CommandResult.FromStatus(CommandStatus.CheckpointIncomplete);
         }
 
-        if (request.MessageOffset > topic.LastOffset)
+        if (request.LastCoveredOffset > topic.LastOffset)
         {
-            return CommandStatus.MessageNotFound;
+            return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
-        if (topic.Checkpoints.Count > 0 && request.MessageOffset <= topic.Checkpoints[^1].LastCoveredOffset)
+        if (topic.Checkpoints.Count > 0 && request.LastCoveredOffset <= topic.Checkpoints[^1].LastCoveredOffset)
         {
             DiscardPendingCheckpoint(topic);
-            return request.MessageOffset == topic.Checkpoints[^1].LastCoveredOffset
-                ? CommandStatus.Ok
-                : CommandStatus.CheckpointOutdated; // The same one, sent again.
+            return request.LastCoveredOffset == topic.Checkpoints[^1].LastCoveredOffset
+                ? CommandResult.Ok() // The same checkpoint was sent again.
+                : CommandResult.FromStatus(CommandStatus.CheckpointOutdated);
         }
 
-        if (request.MessageOffset < topic.Messages.FirstOffset - 1)
+        if (request.LastCoveredOffset < topic.Messages.FirstOffset - 1)
         {
-            return CommandStatus.MessageNotFound; // Whoever started from it would miss the messages that went behind it.
+            // A replica that started from this checkpoint would miss the trimmed messages after it.
+            return CommandResult.FromStatus(CommandStatus.MessageNotFound);
         }
 
-        SealCheckpoint(topic, upload, request.MessageOffset);
+        SealCheckpoint(topic, upload, request.LastCoveredOffset);
         if (topic.Checkpoints.Count > 2)
         {
             var oldest = topic.Checkpoints[0];
@@ -475,8 +478,8 @@ public sealed partial class TopicTable : IStateMachineModule
             RefundCheckpointQuota(topic, oldest);
         }
 
-        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, timeMs).Messages);
-        return CommandStatus.Ok;
+        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages);
+        return CommandResult.Ok();
     }
 
     private void SealCheckpoint(Topic topic, Checkpoint upload, long offset)
@@ -498,7 +501,8 @@ public sealed partial class TopicTable : IStateMachineModule
     }
 
     /// <summary>
-    /// How many of the first messages the topic's limits let go when so much is added; the newest one stays.
+    /// Counts the oldest messages that retention would trim if more were added. The limits on count and size keep the
+    /// newest message.
     /// </summary>
     private static (int Messages, long TotalSizeBytes) CountMessagesExceedingRetention(
         Topic topic,
@@ -541,13 +545,9 @@ public sealed partial class TopicTable : IStateMachineModule
 
     /// <summary>Checks that new messages fit the quota. What retention would trim for them counts as free.</summary>
     /// <returns>The result that rejects the command, or null if the messages fit.</returns>
-    private CommandResult? TrimAndCheckQuotaForPublish(
-        Topic? topic,
-        in TopicCommandFields request,
-        CommandContext context
-    )
+    private CommandResult? TrimAndCheckQuotaForPublish(Topic? topic, in PublishFields request, CommandContext context)
     {
-        long bytes = request.Payload.Length + (request.ItemCountOrPartIndex * StoredMessage.MaxHeaderBytes);
+        long bytes = request.Payload.Length + (request.MessageCount * StoredMessage.MaxHeaderBytes);
         if (topic is null)
         {
             return TrimToFitQuota(topic, bytes, context);
@@ -555,7 +555,7 @@ public sealed partial class TopicTable : IStateMachineModule
 
         var (excess, freed) = CountMessagesExceedingRetention(
             topic,
-            request.ItemCountOrPartIndex,
+            request.MessageCount,
             request.Payload.Length,
             context.ClusterTimeMs
         );
@@ -568,7 +568,7 @@ public sealed partial class TopicTable : IStateMachineModule
         // Trimming another user's messages frees the cluster's quota, but not this user's share.
         var ownBytes = bytes - CountOwnedBytesInOldestMessages(context.OwnerUserId, topic, excess);
         if (
-            _quotas.CheckUserQuota(QuotaResource.Messages, context.User, MemoryFootprint.ForMessages(ownBytes)) is
+            _quotas.CheckUserQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(ownBytes)) is
             { } rejection
         )
         {
@@ -599,26 +599,19 @@ public sealed partial class TopicTable : IStateMachineModule
     private CommandResult? TrimToFitQuota(Topic? topic, long bytes, CommandContext context)
     {
         while (
-            _quotas.CheckQuota(QuotaResource.Messages, context.User, MemoryFootprint.ForMessages(bytes))
-                is { } rejection
+            _quotas.CheckQuota(QuotaResource.Messages, context.User, TopicFootprint.ForMessages(bytes)) is { } rejection
         )
         {
+            var isUserQuota = rejection.GetPayload<ExceededQuota>().Scope == QuotaScope.User;
             var isTrimmable = topic is not null && _trimmableTopicNames.Contains(topic.Row.Name);
             if (
                 isTrimmable
-                && (
-                    !rejection.IsUserQuotaExceeded
-                    || CountOwnedBytesInOldestMessages(context.OwnerUserId, topic!, messageCount: 1) > 0
-                )
+                && (!isUserQuota || CountOwnedBytesInOldestMessages(context.OwnerUserId, topic!, messageCount: 1) > 0)
             )
             {
                 TrimMessages(topic!, 1);
             }
-            else if (
-                !rejection.IsUserQuotaExceeded
-                && _trimmableTopicNames.Min is { } name
-                && _topics.TryGet(name, out var other)
-            )
+            else if (!isUserQuota && _trimmableTopicNames.Min is { } name && _topics.TryGet(name, out var other))
             {
                 TrimMessages(other, 1);
             }
@@ -634,7 +627,7 @@ public sealed partial class TopicTable : IStateMachineModule
     /// <summary>Accounts for messages or checkpoint parts that were added, or removed if negative.</summary>
     private void ChargeMessageQuota(Topic topic, ulong owner, long bytes)
     {
-        _quotas.AddUsage(QuotaResource.Messages, owner, MemoryFootprint.ForMessages(bytes));
+        _quotas.AddUsage(QuotaResource.Messages, owner, TopicFootprint.ForMessages(bytes));
         if ((CollectionsMarshal.GetValueRefOrAddDefault(topic.SizeBytesByOwnerUserId, owner, out _) += bytes) == 0)
         {
             topic.SizeBytesByOwnerUserId.Remove(owner);
@@ -649,7 +642,7 @@ public sealed partial class TopicTable : IStateMachineModule
             _quotas.SubtractUsage(
                 QuotaResource.Topics,
                 Checkpoint.ReadOwnerUserId(part),
-                MemoryFootprint.PerCheckpointPart
+                TopicFootprint.PerCheckpointPart
             );
         }
     }
@@ -685,7 +678,7 @@ public sealed partial class TopicTable : IStateMachineModule
     }
 
     /// <summary>
-    /// Notes when the first message of a topic goes by its age, if one does, and whether it may go to make room.
+    /// Records when the oldest message of a topic expires, and whether it may be trimmed to free quota.
     /// </summary>
     private void UpdateTrimSchedule(Topic topic)
     {
@@ -720,25 +713,20 @@ public sealed partial class TopicTable : IStateMachineModule
         topic.NextMessageExpiry = expiry;
     }
 
-    private Topic AddNewTopic(string name, TopicRetention retention, long wallClockMs, CommandContext context) =>
-        Add(
-            new TopicRow(
-                name,
-                TopicIds.Create(context.LogPosition, wallClockMs),
-                FirstRetainedOffset: 1,
-                retention,
-                context.OwnerUserId
-            )
-        );
+    private Topic AddNewTopic(string name, TopicRetention retention, CommandContext context)
+    {
+        var id = TopicIds.Create(context.LogPosition, context.WallClockMs);
+        context.Emit(new TopicCreated(name));
+        return Add(new TopicRow(name, id, FirstRetainedOffset: 1, retention, context.OwnerUserId));
+    }
 
     private Topic Add(TopicRow row)
     {
         var topic = new Topic(row);
         _topics.Add(row.Name, topic);
         _contentHash.Add(row);
-        _quotas.AddUsage(QuotaResource.Topics, row.OwnerUserId, MemoryFootprint.ForTopic(row.Name.Length));
+        _quotas.AddUsage(QuotaResource.Topics, row.OwnerUserId, TopicFootprint.ForTopic(row.Name.Length));
         topic.Messages.SetFirstOffset(row.FirstRetainedOffset);
-        _changedTopicNames.Add(row.Name);
         return topic;
     }
 
@@ -754,7 +742,9 @@ public sealed partial class TopicTable : IStateMachineModule
         topic.RecordHashSum -= hashSum;
     }
 
-    /// <summary>Keeps a key for as long as sequences do by default; 0 when there is none.</summary>
+    /// <summary>
+    /// Stores a key for the default retention, and returns when it expires. Returns 0 for an empty key.
+    /// </summary>
     private long StoreIdempotencyKey(
         Topic topic,
         ReadOnlySpan<byte> key,
@@ -773,9 +763,9 @@ public sealed partial class TopicTable : IStateMachineModule
             topic.GetOrCreateIdempotencyKeys(),
             IdempotencyRecord.Create(
                 _scratch,
-                RecordKind.TopicIdempotencyKey,
+                (byte)TopicRecordKind.TopicIdempotencyKey,
                 key,
-                new RequestFingerprint(digest),
+                digest,
                 first,
                 expiresAtMs,
                 context.OwnerUserId
@@ -787,32 +777,27 @@ public sealed partial class TopicTable : IStateMachineModule
     private static CommandResult CreateReplayedResult(IdempotencyRecord keyRecord, int count)
     {
         var (_, first, expiresAtMs) = keyRecord.ReadFields();
-        return new CommandResult
+        return CommandResult.Ok(new PublishedOffsets(first, first + count - 1, expiresAtMs)) with
         {
-            Status = CommandStatus.Ok,
-            FirstIdOrOffset = first,
-            LastIdOrOffset = first + count - 1,
-            SequenceStep = 1,
-            IdempotencyKeyExpiresAtMs = expiresAtMs,
-            IsReplayedByIdempotencyKey = true,
+            Replay = ReplaySource.IdempotencyKey,
         };
     }
 
     private ulong ComputeRecordHash(Topic topic, string name, ConsumerState consumer)
     {
-        TopicsSnapshotSection.WriteConsumer(_scratch, name, consumer);
+        TopicsSnapshotPart.WriteConsumer(_scratch, name, consumer);
         return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 
     private ulong ComputeRecordHash(Topic topic, long skipped)
     {
-        TopicsSnapshotSection.WriteSkippedOffset(_scratch, skipped);
+        TopicsSnapshotPart.WriteSkippedOffset(_scratch, skipped);
         return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 
     private ulong ComputeRecordHash(Topic topic, Checkpoint checkpoint)
     {
-        TopicsSnapshotSection.WriteCheckpointSeal(_scratch, checkpoint);
+        TopicsSnapshotPart.WriteCheckpointSeal(_scratch, checkpoint);
         return IncrementalStateHash.ComputeRecordHash(_scratch.WrittenSpan, topic.HashSeed);
     }
 }

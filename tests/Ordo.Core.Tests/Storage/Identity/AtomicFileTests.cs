@@ -70,9 +70,9 @@ public sealed class AtomicFileTests
     {
         var disk = new MemoryDisk();
         var bytes = new byte[100];
-        new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 3).Write(bytes);
+        new FileFormatHeader(FileFormatHeader.AtomicFileFormat.Magic, 4).Write(bytes);
         disk.SetFileContent("boot", bytes);
-        Assert.Equal(3U, Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot")).FoundVersion);
+        Assert.Equal(4U, Assert.Throws<FormatTooNewException>(() => AtomicFile.TryLoad(disk, "boot")).FoundVersion);
     }
 
     private static bool TrySave(MemoryDisk disk, ReadOnlySpan<byte> content)

@@ -270,11 +270,11 @@ public sealed class WriteAheadLogTests
         var operationsBefore = disk.MutatingOperationCount;
         var exception = Assert.Throws<FormatTooNewException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(
-            "'wal-0000000000000002.log' has format 7, this program knows up to 2: start a newer ordo on this directory.",
+            "'wal-0000000000000002.log' has format 7, this program knows up to 3: start a newer ordo on this directory.",
             exception.Message
         );
         Assert.Equal(
-            (7U, 2U, operationsBefore),
+            (7U, 3U, operationsBefore),
             (exception.FoundVersion, exception.MaxSupportedVersion, disk.MutatingOperationCount)
         );
     }

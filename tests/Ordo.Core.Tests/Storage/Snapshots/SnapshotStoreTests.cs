@@ -261,7 +261,7 @@ public sealed class SnapshotStoreTests
         var other = WalTestHelpers.SampleStorageIdentity with { Member = new MemberId(1) };
         Assert.Throws<IdentityMismatchException>(() => SnapshotStore.Open(disk, other));
         var bytes = disk.ReadAllBytes(disk.ListFiles()[0]);
-        new FileFormatHeader(FileFormatHeader.SnapshotFormat.Magic, 3).Write(bytes);
+        new FileFormatHeader(FileFormatHeader.SnapshotFormat.Magic, 4).Write(bytes);
         disk.SetFileContent(disk.ListFiles()[0], bytes);
         Assert.Throws<FormatTooNewException>(() => SnapshotStore.Open(disk, WalTestHelpers.SampleStorageIdentity));
     }

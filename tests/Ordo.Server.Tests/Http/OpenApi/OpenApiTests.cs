@@ -57,6 +57,49 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
         );
     }
 
+    [Fact]
+    public async Task Schemas_are_shared_and_described_and_routes_declare_their_security()
+    {
+        var document = (await _api.GetAsync("/openapi/v1.json")).BodyJson;
+        var next = document["paths"]!["/v1/sequences/{name}/next"]!["post"]!["responses"]!;
+        Assert.Equal(
+            "#/components/schemas/NextResponse",
+            (string?)next["200"]!["content"]!["application/json"]!["schema"]!["$ref"]
+        );
+        Assert.Contains("`key-reused`", (string?)next["422"]!["description"], StringComparison.Ordinal);
+        Assert.All(document["components"]!["schemas"]!.AsObject(), schema =>
+            Assert.NotNull(schema.Value!["description"])
+        );
+        Assert.Equal("""[{"bearerToken":[]},{"clientCertificate":[]}]""", document["security"]!.ToJsonString());
+        Assert.Equal("[{}]", document["paths"]!["/health/live"]!["get"]!["security"]!.ToJsonString());
+    }
+
+    [Fact]
+    [Tier(TestTier.All)]
+    public async Task Redocly_finds_no_errors()
+    {
+        var redocly = Path.Combine(GrpcJs.NodeModulesDirectory, ".bin", "redocly");
+        Prerequisite.RequirePrograms("node");
+        Prerequisite.Require(File.Exists(redocly), "the npm package @redocly/cli");
+        using var folder = new TemporaryFolder();
+        var document = (await _api.GetAsync("/openapi/v1.json")).BodyText;
+        await File.WriteAllTextAsync(folder["openapi.json"], document, TestContext.Current.CancellationToken);
+
+        var offline = new Dictionary<string, string>
+        {
+            ["REDOCLY_TELEMETRY"] = "off",
+            ["REDOCLY_SUPPRESS_UPDATE_NOTICE"] = "true",
+        };
+        await using var lint = TestChildProcess.Start(
+            folder.Path,
+            redocly,
+            ["lint", "--format=stylish", "openapi.json"],
+            offline
+        );
+        var result = await lint.WaitForResultAsync();
+        Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
+    }
+
     /// <summary>The first word of a path behind its version is what it is about.</summary>
     private static string GetExpectedTag(string path) =>
         path.Split('/') is [_, "v1", var first, ..] ? first : path.Split('/')[1];

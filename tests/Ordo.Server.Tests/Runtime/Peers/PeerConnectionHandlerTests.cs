@@ -103,7 +103,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         }
 
         Assert.Contains(
-            "no greeting of an Ordo member",
+            "did not send the handshake of an Ordo member",
             Assert.Single(_logger.GetMessages(LogLevel.Information)),
             StringComparison.Ordinal
         );

@@ -1,0 +1,53 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
+
+namespace Ordo.Cli.Clients;
+
+/// <summary>The address of the API port of one member.</summary>
+internal sealed record ApiServerAddress(string Host, int Port, bool UsesTls = false)
+{
+    private const string HttpPrefix = "http://";
+    private const string HttpsPrefix = "https://";
+
+    public string Url => $"{(UsesTls ? HttpsPrefix : HttpPrefix)}{this}";
+
+    /// <summary>
+    /// Parses a comma-separated list. An item is <c>host:port</c>, a URL, or just a port of the previous host.
+    /// </summary>
+    public static bool TryParseList(string text, [NotNullWhen(true)] out IReadOnlyList<ApiServerAddress>? servers)
+    {
+        var found = new List<ApiServerAddress>();
+        var (host, isSecure) = ("127.0.0.1", false);
+        servers = found;
+        foreach (var item in text.Split(',', StringSplitOptions.TrimEntries))
+        {
+            var scheme = Array.Find([HttpPrefix, HttpsPrefix], scheme =>
+                item.StartsWith(scheme, StringComparison.OrdinalIgnoreCase)
+            );
+            var address = scheme is null ? item : item[scheme.Length..].TrimEnd('/');
+            var colon = address.LastIndexOf(':');
+            (host, isSecure) = colon < 0 ? (host, isSecure) : (address[..colon].Trim('[', ']'), scheme == HttpsPrefix);
+            if (
+                Uri.CheckHostName(host) == UriHostNameType.Unknown
+                || !int.TryParse(
+                    address.AsSpan(colon + 1),
+                    NumberStyles.None,
+                    CultureInfo.InvariantCulture,
+                    out var port
+                )
+                || port is < 1 or > 65535
+            )
+            {
+                servers = null;
+                return false;
+            }
+
+            found.Add(new ApiServerAddress(host, port, isSecure));
+        }
+
+        return true;
+    }
+
+    public override string ToString() =>
+        Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
+}

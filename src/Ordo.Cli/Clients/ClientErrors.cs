@@ -1,0 +1,38 @@
+using Ordo.Client;
+using Ordo.CommandLine;
+
+namespace Ordo.Cli.Clients;
+
+/// <summary>Turns the exceptions of the client library into the one line that a command prints.</summary>
+internal static class ClientErrors
+{
+    /// <summary>Whether the exception reports a failed call, or an argument that the client library rejected.</summary>
+    public static bool IsClientError(Exception failure) =>
+        failure is OrdoException
+        || (failure is ArgumentException && failure.Source == typeof(OrdoClient).Assembly.GetName().Name);
+
+    public static string GetMessage(Exception failure)
+    {
+        var message = failure.Message.ReplaceLineEndings(" ");
+        return failure switch
+        {
+            OrdoOutcomeUnknownException => $"It is unknown whether this was done: {message}",
+            ArgumentException { ParamName: { } name } => message.Replace(
+                $" (Parameter '{name}')",
+                "",
+                StringComparison.Ordinal
+            ),
+            _ => message,
+        };
+    }
+
+    /// <summary>Generates an idempotency key, so that the client can safely retry without a session.</summary>
+    public static string NewIdempotencyKey() => $"cli-{Guid.NewGuid():N}";
+
+    /// <summary>Tells the user the generated key, with which repeating the command reveals the outcome.</summary>
+    public static CommandException WithGeneratedKey(OrdoOutcomeUnknownException failure, string key) =>
+        new($"{GetMessage(failure)} Its key is {key}.");
+
+    /// <param name="kind">"sequence" or "topic".</param>
+    public static CommandException NotFound(string kind, string name) => new($"There is no {kind} '{name}'.");
+}

@@ -1,0 +1,116 @@
+using System.Security.Cryptography.X509Certificates;
+using Ordo.Client;
+using Ordo.CommandLine;
+using Ordo.Shared;
+
+namespace Ordo.Cli.Clients;
+
+/// <summary>Creates the clients of all commands.</summary>
+/// <remarks>Credentials come from the environment, because other users can see a command line.</remarks>
+internal static class ClientFactory
+{
+    private const string TokenVariable = "ORDO_TOKEN";
+    private const string CertificateVariable = "ORDO_CERTIFICATE";
+    private const string CertificateKeyVariable = "ORDO_CERTIFICATE_KEY";
+
+    /// <summary>How long to try while no server accepts a connection. It covers a member that is starting.</summary>
+    private static readonly TimeSpan UnreachableTimeout = TimeSpan.FromSeconds(0.6);
+
+    // A member without a quorum says so after 5 s. A command waits a little longer for that explanation, and has time
+    // to ask a second member.
+    private static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(5.5);
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(12);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromMilliseconds(100);
+
+    public static string? Token => Environment.GetEnvironmentVariable(TokenVariable)?.Trim();
+
+    private static string? CertificatePath => Environment.GetEnvironmentVariable(CertificateVariable);
+
+    private static string? CertificateKeyPath => Environment.GetEnvironmentVariable(CertificateKeyVariable);
+
+    /// <summary>Returns a connected client for a command that makes a few calls.</summary>
+    /// <remarks>
+    /// The client uses no sessions. So the command leaves nothing behind, even if it is killed, and it works while the
+    /// session quota is exhausted.
+    /// </remarks>
+    /// <exception cref="OrdoException">No member is reachable, or the credentials are invalid.</exception>
+    public static async Task<OrdoClient> ConnectAsync(IReadOnlyList<ApiServerAddress> servers)
+    {
+        var client = CreateForCommand(servers);
+        try
+        {
+            await ConnectAsync(client, servers);
+            return client;
+        }
+        catch
+        {
+            client.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Connects a client, or fails quickly if no server listens.</summary>
+    /// <exception cref="OrdoException">No member is reachable, or the credentials are invalid.</exception>
+    public static async Task ConnectAsync(
+        OrdoClient client,
+        IReadOnlyList<ApiServerAddress> servers,
+        CancellationToken stop = default
+    )
+    {
+        try
+        {
+            await client.ConnectAsync(UnreachableTimeout, stop);
+        }
+        catch (OrdoUnavailableException failure) when (!servers.Any(server => server.UsesTls))
+        {
+            throw new OrdoUnavailableException(
+                $"{failure.Message} Start a cluster with 'ordo up', or name one with --server.",
+                failure
+            );
+        }
+    }
+
+    /// <summary>Creates the client that <see cref="ConnectAsync(IReadOnlyList{ApiServerAddress})"/> connects.</summary>
+    public static OrdoClient CreateForCommand(IReadOnlyList<ApiServerAddress> servers) =>
+        Create(
+            servers,
+            new OrdoClientOptions
+            {
+                UseSessions = false,
+                Timeout = CallTimeout,
+                StallTimeout = StallTimeout,
+                MaxBackoff = MaxBackoff,
+            }
+        );
+
+    /// <summary>
+    /// Creates a client with the defaults of an application, for commands that show or measure how one behaves. It
+    /// uses sessions, so dispose of it asynchronously.
+    /// </summary>
+    public static OrdoClient CreateWithSessions(IReadOnlyList<ApiServerAddress> servers) =>
+        Create(servers, new OrdoClientOptions());
+
+    /// <summary>Loads the client certificate for a request that does not use the client library.</summary>
+    public static X509Certificate2? LoadCertificate() =>
+        CertificatePath is { Length: > 0 } path ? PemCertificate.Load(path, CertificateKeyPath) : null;
+
+    private static OrdoClient Create(IReadOnlyList<ApiServerAddress> servers, OrdoClientOptions options)
+    {
+        options.Endpoints = [.. servers.Select(server => server.Url)];
+        options.Token = Token;
+        options.Certificate = CertificatePath;
+        options.CertificateKey = CertificateKeyPath;
+        try
+        {
+            return new OrdoClient(options);
+        }
+        catch (ArgumentException failure) when (options.Certificate is { Length: > 0 })
+        {
+            throw new CommandException(
+                $"{CertificateVariable} and {CertificateKeyVariable} must name a certificate and its key. "
+                    + ClientErrors.GetMessage(failure),
+                CommandException.UsageExitCode
+            );
+        }
+    }
+}

@@ -1,0 +1,389 @@
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>Administers a cluster: its users, quotas, members, backups and restore fences.</summary>
+/// <remarks>
+/// <para>
+/// Get it from <see cref="IOrdoClient.Admin"/>. It shares that client's connection, credentials and timeout, and it is
+/// thread-safe. In a cluster that has users, its methods need the admin permission.
+/// </para>
+/// <para>
+/// Several of these operations are not idempotent. The client sends one again only if the cluster can recognize the
+/// copy, or if the earlier attempt certainly had no effect. Otherwise it throws
+/// <see cref="OrdoOutcomeUnknownException"/>. Each method says how to find out what happened.
+/// </para>
+/// </remarks>
+public sealed class OrdoAdmin
+{
+    private const int TokenBytes = 20;
+
+    private readonly OrdoClient _client;
+
+    internal OrdoAdmin(OrdoClient client) => _client = client;
+
+    /// <summary>Generates a token for <see cref="GrantAsync"/>. It does not contact the cluster.</summary>
+    /// <returns><c>ordo-</c> followed by 160 random bits in hexadecimal.</returns>
+    public static string GenerateToken() =>
+        $"ordo-{Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes))}";
+
+    /// <summary>Lists the users and their permissions.</summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The users, ordered by name. While there are none, every client may do everything.</returns>
+    /// <exception cref="OrdoRejectedException">The caller lacks the permission.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    public async Task<IReadOnlyList<UserInfo>> ListUsersAsync(CancellationToken cancellationToken = default)
+    {
+        var reply = await _client
+            .UnaryInvoker.InvokeReadAsync(
+                static (member, request, options) => member.AccessControlClient.ListUsersAsync(request, options),
+                new ListUsersRequest(),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return [.. reply.Users.Select(ToUserInfo)];
+    }
+
+    /// <summary>Creates a user, or replaces the permissions of an existing one.</summary>
+    /// <remarks>
+    /// The first user must be an admin on all names. From then on the cluster rejects clients without credentials,
+    /// including this one.
+    /// </remarks>
+    /// <param name="user">The name of the user: 1 to 200 letters, digits, '.', '_', ':' or '-'.</param>
+    /// <param name="permissions">All permissions that the user will have, with 1 to 100 prefixes in total.</param>
+    /// <param name="token">
+    /// A new token from <see cref="GenerateToken"/>, or null to keep the current one. Only its SHA-256 hash is sent, so
+    /// it cannot be retrieved later. A user without a token needs a client certificate.
+    /// </param>
+    /// <param name="quotaPercent">
+    /// The user's share of each quota, from 1 to 100, or null to keep the current share. The initial share is 100 for
+    /// an admin on all names and 25 for other users.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>The user after the change.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">No admin would be left, or there are too many users.</exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
+    /// The change may have taken effect. Keep <paramref name="token"/>, because it may now be the only valid one.
+    /// </exception>
+    public async Task<UserInfo> GrantAsync(
+        string user,
+        UserPermissions permissions,
+        string? token = null,
+        int? quotaPercent = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckName(user, "user");
+        ArgumentNullException.ThrowIfNull(permissions);
+        if (quotaPercent is < 1 or > 100)
+        {
+            throw new ArgumentOutOfRangeException(nameof(quotaPercent), $"Invalid share {quotaPercent}. Use 1 to 100.");
+        }
+
+        var request = new GrantRequest
+        {
+            Name = user,
+            Grants = new Grants
+            {
+                Read = { permissions.Read },
+                Write = { permissions.Write },
+                Admin = { permissions.Admin },
+            },
+            QuotaPercent = (uint)(quotaPercent ?? 0),
+        };
+        if (token is not null)
+        {
+            ArgumentException.ThrowIfNullOrWhiteSpace(token);
+            request.TokenSha256 = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
+        }
+
+        var reply = await _client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.AccessControlClient.GrantAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ToUserInfo(reply);
+    }
+
+    /// <summary>Removes a user. The user's token and certificates stop working.</summary>
+    /// <param name="user">The name of the user.</param>
+    /// <param name="cancellationToken">Ends the wait. The user may still be removed.</param>
+    /// <returns>A task that completes when the user has been removed.</returns>
+    /// <exception cref="ArgumentException">The name is invalid.</exception>
+    /// <exception cref="OrdoRejectedException">The user does not exist, or is the last admin.</exception>
+    /// <exception cref="OrdoUnavailableException">The user was not removed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">Use <see cref="ListUsersAsync"/> to see the outcome.</exception>
+    public Task RevokeAsync(string user, CancellationToken cancellationToken = default)
+    {
+        ClientLimits.CheckName(user, "user");
+        return _client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, options) => member.AccessControlClient.RevokeAsync(request, options),
+            new RevokeRequest { Name = user },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+    }
+
+    /// <summary>Lists the usage and the limit of each quota.</summary>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The quotas of the cluster, followed by each user's share of those that the user uses.</returns>
+    /// <inheritdoc cref="ListUsersAsync" path="/exception"/>
+    public async Task<IReadOnlyList<QuotaInfo>> ListQuotasAsync(CancellationToken cancellationToken = default)
+    {
+        var reply = await _client
+            .UnaryInvoker.InvokeReadAsync(
+                static (member, request, options) => member.ClusterClient.ListQuotasAsync(request, options),
+                new ListQuotasRequest(),
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return [.. reply.Quotas.Select(ToQuotaInfo)];
+    }
+
+    /// <summary>Adds a running member to the cluster.</summary>
+    /// <remarks>
+    /// Only the leader changes the membership, so the client moves its connection to the leader. It can do that only
+    /// over the network; an embedded client succeeds only while its own member is the leader.
+    /// </remarks>
+    /// <param name="peerAddress">The <c>host:port</c> of the new member's peer port.</param>
+    /// <param name="asLearner">Whether the member stays a learner. Otherwise it votes once it has caught up.</param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>The ID of the new member. It may still be catching up.</returns>
+    /// <exception cref="ArgumentException">An argument is outside its limits.</exception>
+    /// <exception cref="OrdoRejectedException">The change is not possible in the current configuration.</exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was changed, for example without a leader.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
+    /// The change may have taken effect. Check <see cref="IOrdoClient.DescribeClusterAsync"/> before you repeat it.
+    /// </exception>
+    public Task<int> AddMemberAsync(
+        string peerAddress,
+        bool asLearner = false,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentException.ThrowIfNullOrEmpty(peerAddress);
+        var request = asLearner
+            ? new ChangeMembersRequest { AddLearner = peerAddress }
+            : new ChangeMembersRequest { Add = peerAddress };
+        return ChangeMembersAsync(request, cancellationToken);
+    }
+
+    /// <summary>Makes a learner a voter, once it has caught up.</summary>
+    /// <param name="memberId">The ID of the learner.</param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the change is in effect.</returns>
+    /// <inheritdoc cref="AddMemberAsync" path="/remarks|/exception"/>
+    public Task PromoteMemberAsync(int memberId, CancellationToken cancellationToken = default) =>
+        ChangeMembersAsync(new ChangeMembersRequest { Promote = ToMemberId(memberId) }, cancellationToken);
+
+    /// <summary>Removes a member permanently.</summary>
+    /// <param name="memberId">The ID of the member.</param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the change is in effect.</returns>
+    /// <inheritdoc cref="AddMemberAsync" path="/remarks|/exception"/>
+    public Task RemoveMemberAsync(int memberId, CancellationToken cancellationToken = default) =>
+        ChangeMembersAsync(new ChangeMembersRequest { Remove = ToMemberId(memberId) }, cancellationToken);
+
+    /// <summary>Lets a member that has lost its disk rejoin with an empty data directory.</summary>
+    /// <param name="memberId">The ID of the member.</param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the cluster accepts the new data directory.</returns>
+    /// <inheritdoc cref="AddMemberAsync" path="/remarks|/exception"/>
+    public Task ReplaceMemberAsync(int memberId, CancellationToken cancellationToken = default) =>
+        ChangeMembersAsync(new ChangeMembersRequest { Replace = ToMemberId(memberId) }, cancellationToken);
+
+    /// <summary>Makes another member the leader, for example before the current leader is stopped.</summary>
+    /// <remarks>The client finds the leader as it does for <see cref="AddMemberAsync"/>.</remarks>
+    /// <param name="memberId">The ID of the new leader, or null to let the current leader choose.</param>
+    /// <param name="cancellationToken">Ends the wait. The transfer may still happen.</param>
+    /// <returns>The ID of the new leader.</returns>
+    /// <exception cref="ArgumentException">The ID is not positive.</exception>
+    /// <exception cref="OrdoRejectedException">The member does not exist, or did not take over in time.</exception>
+    /// <exception cref="OrdoUnavailableException">No leader was found. The etcd backend never has one.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">
+    /// Use <see cref="IOrdoClient.DescribeClusterAsync"/> to see which member leads.
+    /// </exception>
+    public async Task<int> TransferLeaderAsync(int? memberId = null, CancellationToken cancellationToken = default)
+    {
+        var reply = await _client
+            .SessionlessInvoker.InvokeOnLeaderAsync(
+                static (member, request, options) => member.ClusterClient.TransferLeaderAsync(request, options),
+                new TransferLeaderRequest { To = memberId is { } id ? ToMemberId(id) : 0 },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return (int)reply.Leader;
+    }
+
+    /// <summary>Writes a backup of the whole cluster, in the format that <c>ordo restore</c> reads.</summary>
+    /// <remarks>
+    /// The backup shows the state at one log position. A member sends at most 25 MB/s, and the client's timeout applies
+    /// to each chunk instead of the whole call. If the call fails, discard what was written.
+    /// </remarks>
+    /// <param name="destination">Receives the backup. It is neither flushed nor closed.</param>
+    /// <param name="progress">Receives the number of bytes written so far, after each chunk.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>The size of the backup in bytes.</returns>
+    /// <exception cref="OrdoRejectedException">The caller lacks the permission.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time, or the transfer broke off.</exception>
+    public async Task<long> BackupAsync(
+        Stream destination,
+        IProgress<long>? progress = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        var chunks = _client.StreamInvoker.ReadAsync(
+            static (member, options) => member.ClusterClient.Backup(new BackupRequest(), options),
+            cancellationToken
+        );
+        long size = 0;
+        await foreach (var chunk in chunks.ConfigureAwait(false))
+        {
+            await destination.WriteAsync(chunk.Data.Memory, cancellationToken).ConfigureAwait(false);
+            size += chunk.Data.Length;
+            progress?.Report(size);
+        }
+
+        return size;
+    }
+
+    /// <summary>Lists what is still fenced after a restore, and therefore issues no numbers.</summary>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <returns>The fence on new names if there is one, and then the others by sequence and period.</returns>
+    /// <inheritdoc cref="ListUsersAsync" path="/exception"/>
+    public async IAsyncEnumerable<FenceInfo> ListFencesAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        var request = new ListRequest();
+        while (true)
+        {
+            var page = await _client
+                .UnaryInvoker.InvokeReadAsync(
+                    static (member, request, options) => member.ClusterClient.ListFencesAsync(request, options),
+                    request,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            if (request.After.Length == 0 && page.NewNames is { } newNames)
+            {
+                yield return ToFenceInfo(newNames);
+            }
+
+            foreach (var fence in page.Fences)
+            {
+                yield return ToFenceInfo(fence);
+            }
+
+            if (page.Fences.Count < ClientLimits.ListPageSize)
+            {
+                yield break;
+            }
+
+            request.After = page.Fences[^1].Sequence;
+        }
+    }
+
+    /// <summary>Lets one sequence of a restored cluster issue numbers again.</summary>
+    /// <param name="sequence">The name of the sequence.</param>
+    /// <param name="release">What you know about the numbers that were issued after the backup.</param>
+    /// <param name="cancellationToken">Ends the wait. The fence may still be released.</param>
+    /// <returns>A task that completes when the release is in effect.</returns>
+    /// <exception cref="ArgumentException">An argument is invalid.</exception>
+    /// <exception cref="OrdoRejectedException">This kind of release is not possible, or not sufficient.</exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was released.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">Use <see cref="ListFencesAsync"/> to see the outcome.</exception>
+    public Task ReleaseFenceAsync(string sequence, FenceRelease release, CancellationToken cancellationToken = default)
+    {
+        ClientLimits.CheckName(sequence);
+        ArgumentNullException.ThrowIfNull(release);
+        var request = release.ToRequest();
+        request.Name = sequence;
+        return SendReleaseAsync(request, cancellationToken);
+    }
+
+    /// <summary>Applies a release to everything that the latest restore fenced.</summary>
+    /// <param name="release">
+    /// <see cref="FenceRelease.Advance"/>, <see cref="FenceRelease.AssumeComplete"/> or
+    /// <see cref="FenceRelease.AllowNew"/>. Some fences can remain; <see cref="ListFencesAsync"/> shows them.
+    /// </param>
+    /// <param name="cancellationToken">Ends the wait. The fences may still be released.</param>
+    /// <returns>A task that completes when the release is in effect.</returns>
+    /// <inheritdoc cref="ReleaseFenceAsync" path="/exception"/>
+    public Task ReleaseAllFencesAsync(FenceRelease release, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(release);
+        var request = release.ToRequest();
+        request.All = true;
+        return SendReleaseAsync(request, cancellationToken);
+    }
+
+    private static uint ToMemberId(int memberId)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(memberId);
+        return (uint)memberId;
+    }
+
+    private static UserInfo ToUserInfo(User user)
+    {
+        var permissions = new UserPermissions
+        {
+            Read = [.. user.Grants.Read],
+            Write = [.. user.Grants.Write],
+            Admin = [.. user.Grants.Admin],
+        };
+        return new UserInfo(user.Name, user.HasToken, permissions, (int)user.QuotaPercent);
+    }
+
+    private static QuotaInfo ToQuotaInfo(Quota quota) =>
+        new(
+            ProtocolMapper.NullIfEmpty(quota.User),
+            quota.Resource,
+            quota.Count,
+            quota.MaxCount,
+            quota.Bytes,
+            quota.MaxBytes
+        );
+
+    private static FenceInfo ToFenceInfo(Fence fence) =>
+        new(
+            ProtocolMapper.NullIfEmpty(fence.Sequence),
+            ProtocolMapper.ToDateOrNull(fence.PeriodStart),
+            fence.NeedsLastNumber,
+            DateTimeOffset.FromUnixTimeMilliseconds(fence.BackupTimeMs)
+        );
+
+    private async Task<int> ChangeMembersAsync(ChangeMembersRequest request, CancellationToken cancellationToken)
+    {
+        var reply = await _client
+            .SessionlessInvoker.InvokeOnLeaderAsync(
+                static (member, request, options) => member.ClusterClient.ChangeMembersAsync(request, options),
+                request,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return (int)reply.Member;
+    }
+
+    private Task<ReleaseFenceReply> SendReleaseAsync(
+        ReleaseFenceRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        _client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, options) => member.ClusterClient.ReleaseFenceAsync(request, options),
+            request,
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+}

@@ -1,0 +1,36 @@
+using Grpc.Core;
+
+namespace Ordo.Client.Connections;
+
+/// <summary>Carries the calls of an <see cref="OrdoClient"/> to a member, over the network or in the process.</summary>
+/// <remarks>
+/// A transport only delivers gRPC calls. Sessions, batching, retries, deadlines and exceptions are implemented above
+/// it, so they are the same for every transport.
+/// </remarks>
+internal interface IClientTransport
+{
+    /// <summary>
+    /// Whether the transport can reach any member. The client then checks each member's cluster ID, discovers the other
+    /// members, and leaves a member that stays unavailable. Otherwise, the transport always leads to the same member.
+    /// </summary>
+    bool SupportsFailover { get; }
+
+    /// <summary>
+    /// Why no member will ever be reachable again, or null. Once it is set, calls fail immediately.
+    /// </summary>
+    string? ShutdownReason { get; }
+
+    /// <summary>Creates a connection to a member. It does not block, and it may connect with its first call.</summary>
+    /// <exception cref="MemberCallException">The member cannot be reached at the moment.</exception>
+    ITransportConnection Connect(Uri address);
+}
+
+/// <summary>One connection to one member. It never reconnects, and disposing of it aborts its calls.</summary>
+internal interface ITransportConnection : IDisposable
+{
+    CallInvoker Invoker { get; }
+
+    /// <summary>Tracks whether the request of the caller's next unary call is sent.</summary>
+    /// <returns>Null if the connection cannot tell, in which case the request counts as sent.</returns>
+    SendTrackingHandler.SendTracker? TrackNextCall();
+}

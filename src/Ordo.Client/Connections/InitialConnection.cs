@@ -1,0 +1,52 @@
+namespace Ordo.Client.Connections;
+
+/// <summary>Implements <see cref="OrdoClient.ConnectAsync"/>.</summary>
+internal static class InitialConnection
+{
+    public static async Task ConnectAsync(
+        UnaryCallInvoker invoker,
+        MemberConnectionManager connections,
+        ClientSettings settings,
+        TimeSpan retryFor,
+        CancellationToken cancellationToken
+    )
+    {
+        var deadline = invoker.DeadlineForNewCall;
+        TimeSpan? firstFailureAt = null;
+        while (
+            await invoker.GetStreamingConnectionAsync(deadline, cancellationToken).ConfigureAwait(false) is null
+            && connections.BootstrappingDescribeReply is null
+        )
+        {
+            // The first attempt can time out just because the process is still starting, so it does not count.
+            firstFailureAt ??= settings.ElapsedSinceCreation;
+            var failures = connections.ConnectFailures;
+            if (failures.Values.FirstOrDefault(failure => failure.IsAuthenticationFailure) is { } denial)
+            {
+                throw new OrdoRejectedException(OrdoErrorCode.Unauthenticated, denial.Message, denial);
+            }
+
+            var isUnreachable = settings.Endpoints.All(endpoint =>
+                failures.TryGetValue(endpoint, out var failure) && !failure.WasRequestSent
+            );
+            if (isUnreachable && settings.ElapsedSinceCreation - firstFailureAt >= retryFor)
+            {
+                throw new OrdoUnavailableException(DescribeFailures(settings.Endpoints, failures));
+            }
+        }
+    }
+
+    private static string DescribeFailures(
+        IReadOnlyList<Uri> endpoints,
+        IReadOnlyDictionary<Uri, MemberCallException> failures
+    )
+    {
+        var causes = endpoints
+            .GroupBy(endpoint => failures[endpoint].Message.TrimEnd('.'), endpoint => endpoint.Authority)
+            .Select(group => $"{string.Join(", ", group)}: {group.Key}");
+        var advice = endpoints.Any(endpoint => failures[endpoint].IsTlsFailure)
+            ? " Check that the member uses TLS and that its certificate is trusted (SSL_CERT_FILE names a file of CAs)."
+            : "";
+        return $"No member is reachable. {string.Join("; ", causes)}.{advice}";
+    }
+}

@@ -1,0 +1,133 @@
+using System.Runtime.CompilerServices;
+using Grpc.Core;
+using Ordo.Client.Requests;
+
+namespace Ordo.Client.Connections;
+
+/// <summary>Reads a finite stream that shows the state at one log position, such as a backup or a register.</summary>
+/// <remarks>
+/// The call moves to another member only until the first message has arrived. After that, another member would answer
+/// for a different log position, so a failure ends the stream. The client's timeout applies to each message.
+/// </remarks>
+internal sealed class ServerStreamInvoker(
+    UnaryCallInvoker invoker,
+    MemberConnectionManager connections,
+    ClientSettings settings
+)
+{
+    public async IAsyncEnumerable<TReply> ReadAsync<TReply>(
+        Func<MemberChannel, CallOptions, AsyncServerStreamingCall<TReply>> method,
+        [EnumeratorCancellation] CancellationToken cancellationToken
+    )
+    {
+        using var call = await StartAsync(method, cancellationToken).ConfigureAwait(false);
+        do
+        {
+            yield return call.ResponseStream.Current;
+        } while (await ContinueAsync(call, cancellationToken).ConfigureAwait(false));
+    }
+
+    /// <summary>Returns a call whose first message has arrived.</summary>
+    private async Task<AsyncServerStreamingCall<TReply>> StartAsync<TReply>(
+        Func<MemberChannel, CallOptions, AsyncServerStreamingCall<TReply>> method,
+        CancellationToken cancellationToken
+    )
+    {
+        var deadline = invoker.DeadlineForNewCall;
+        var retryCount = 0;
+        while (true)
+        {
+            var connection = await invoker
+                .GetStreamingConnectionAsync(deadline, cancellationToken)
+                .ConfigureAwait(false);
+            if (connection is null)
+            {
+                continue;
+            }
+
+            AsyncServerStreamingCall<TReply>? call = null;
+            var hasStarted = false;
+            try
+            {
+                call = method(connection.Channel, new CallOptions(cancellationToken: cancellationToken));
+                hasStarted = await MoveNextAsync(call, cancellationToken).ConfigureAwait(false);
+                if (hasStarted)
+                {
+                    connections.ReportCallSuccess(connection);
+                    return call;
+                }
+
+                connections.ReportFailureAndDisconnect(connection, "The member sent an empty stream.");
+            }
+            catch (MemberCallException failure)
+            {
+                ThrowIfRejected(failure);
+                invoker.ReportCallFailure(connection, failure, isCallerDeadline: false);
+                await invoker
+                    .DelayBeforeRetryAsync(failure, retryCount++, deadline, cancellationToken)
+                    .ConfigureAwait(false);
+            }
+            catch (ObjectDisposedException)
+            {
+                // Another call has just closed the connection.
+            }
+            finally
+            {
+                if (!hasStarted)
+                {
+                    call?.Dispose();
+                }
+            }
+        }
+    }
+
+    private async Task<bool> ContinueAsync<TReply>(
+        AsyncServerStreamingCall<TReply> call,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            return await MoveNextAsync(call, cancellationToken).ConfigureAwait(false);
+        }
+        catch (MemberCallException failure)
+        {
+            ThrowIfRejected(failure);
+            throw new OrdoUnavailableException($"The response was interrupted. {failure.Message}", failure);
+        }
+    }
+
+    private async Task<bool> MoveNextAsync<TReply>(
+        AsyncServerStreamingCall<TReply> call,
+        CancellationToken cancellationToken
+    )
+    {
+        using var timeout = new CancellationTokenSource(settings.CallTimeout, settings.Clock);
+        try
+        {
+            return await call.ResponseStream.MoveNext(timeout.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+            when (failure is RpcException or OperationCanceledException or ObjectDisposedException)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            if (timeout.IsCancellationRequested)
+            {
+                var message = $"The member sent nothing for {settings.CallTimeout.TotalSeconds:0.###} s.";
+                throw new MemberCallException(StatusCode.DeadlineExceeded, message, failure);
+            }
+
+            throw failure is RpcException status
+                ? new MemberCallException(status)
+                : new MemberCallException(StatusCode.Unavailable, "The connection was closed.", failure);
+        }
+    }
+
+    private static void ThrowIfRejected(MemberCallException failure)
+    {
+        if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
+        {
+            throw rejection;
+        }
+    }
+}

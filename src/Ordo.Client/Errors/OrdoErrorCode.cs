@@ -1,0 +1,181 @@
+namespace Ordo.Client;
+
+/// <summary>Why a request failed. Each member corresponds to one error code of the HTTP and gRPC APIs.</summary>
+public enum OrdoErrorCode
+{
+    /// <summary>A field of the request is outside its limits. The message says what is allowed.</summary>
+    InvalidRequest = 0,
+
+    /// <summary>The member could not process the request, for example without a quorum. Nothing happened.</summary>
+    Unavailable = 1,
+
+    /// <summary>The deadline passed. The request may have taken effect, or may still.</summary>
+    OutcomeUnknown = 2,
+
+    /// <summary>The request is not possible in the current state of the cluster. The message says why.</summary>
+    Rejected = 3,
+
+    /// <summary>The client has no valid token or certificate, or it does not trust the member's certificate.</summary>
+    Unauthenticated = 4,
+
+    /// <summary>Authentication failed, and has failed too often from the client's address.</summary>
+    TooManyAuthenticationFailures = 5,
+
+    /// <summary>The user lacks the required permission.</summary>
+    Forbidden = 6,
+
+    /// <summary>The user does not exist.</summary>
+    UserNotFound = 7,
+
+    /// <summary>The change would leave no user with the admin permission on all names.</summary>
+    LastAdmin = 8,
+
+    /// <summary>The cluster has the maximum number of users.</summary>
+    UserLimitExceeded = 9,
+
+    /// <summary>The client session has ended, or belongs to another user.</summary>
+    SessionNotFound = 10,
+
+    /// <summary>The request number is too far above the lowest pending number of the session.</summary>
+    SessionWindowExceeded = 11,
+
+    /// <summary>The session has used this request number for a different request.</summary>
+    RequestNumberReused = 12,
+
+    /// <summary>The client has already acknowledged this request, so its response is no longer stored.</summary>
+    ResponseDiscarded = 13,
+
+    /// <summary>The idempotency key was used for a different request.</summary>
+    IdempotencyKeyReused = 14,
+
+    /// <summary>The idempotency key was never used, or has expired.</summary>
+    IdempotencyKeyNotFound = 15,
+
+    /// <summary>The quota for sequences is exhausted.</summary>
+    SequenceQuotaExceeded = 16,
+
+    /// <summary>The quota for idempotency keys is exhausted.</summary>
+    KeyQuotaExceeded = 17,
+
+    /// <summary>The quota for registers is exhausted.</summary>
+    RegisterQuotaExceeded = 18,
+
+    /// <summary>The quota for topics, consumers or messages is exhausted.</summary>
+    TopicQuotaExceeded = 19,
+
+    /// <summary>The quota for client sessions is exhausted.</summary>
+    SessionQuotaExceeded = 20,
+
+    /// <summary>The quota for the responses that client sessions store is exhausted.</summary>
+    ResponseQuotaExceeded = 21,
+
+    /// <summary>The sequence does not exist.</summary>
+    SequenceNotFound = 22,
+
+    /// <summary>The sequence was removed. It must be created explicitly before it issues IDs again.</summary>
+    SequenceRemoved = 23,
+
+    /// <summary>The requested IDs would exceed 2⁶³ − 1, or the capacity of the period.</summary>
+    SequenceExhausted = 24,
+
+    /// <summary>The sequence or topic exists with different settings.</summary>
+    ConfigurationMismatch = 25,
+
+    /// <summary>The cluster was restored from a backup, and the sequence has not been released yet.</summary>
+    FencedAfterRestore = 26,
+
+    /// <summary>The sequence has no format.</summary>
+    NotARegister = 27,
+
+    /// <summary>The sequence has a format, and the request has no document date.</summary>
+    DateMissing = 28,
+
+    /// <summary>The register has no such period.</summary>
+    PeriodNotFound = 29,
+
+    /// <summary>The period of the document date is closed.</summary>
+    PeriodClosed = 30,
+
+    /// <summary>The register has not issued this number.</summary>
+    NumberNotFound = 31,
+
+    /// <summary>Releasing a register requires formatted numbers that match its format.</summary>
+    NumberRequired = 32,
+
+    /// <summary>Several periods have issued this ID.</summary>
+    NumberAmbiguous = 33,
+
+    /// <summary>The number is void, or a number that was issued for the idempotency key is void.</summary>
+    NumberVoided = 34,
+
+    /// <summary>The number has been archived and is no longer in the register.</summary>
+    NumberArchived = 35,
+
+    /// <summary>The register cannot be removed, because it has numbers that are not archived.</summary>
+    RegisterNotEmpty = 36,
+
+    /// <summary>The register has changed since it was read.</summary>
+    RegisterChanged = 37,
+
+    /// <summary>The new format could produce a number that the register has already issued.</summary>
+    FormatConflict = 38,
+
+    /// <summary>The format cannot change, because the register has only one period.</summary>
+    FormatImmutable = 39,
+
+    /// <summary>The topic does not exist.</summary>
+    TopicNotFound = 40,
+
+    /// <summary>The message was trimmed, or has not been published yet.</summary>
+    MessageNotFound = 41,
+
+    /// <summary>The topic has no such consumer.</summary>
+    ConsumerNotFound = 42,
+
+    /// <summary>The message would not get the expected offset.</summary>
+    OffsetMismatch = 43,
+
+    /// <summary>A read cannot continue at its cursor. See <see cref="OrdoOffsetOutOfRangeException"/>.</summary>
+    OffsetOutOfRange = 44,
+
+    /// <summary>The topic has no such checkpoint.</summary>
+    CheckpointNotFound = 45,
+
+    /// <summary>An existing checkpoint already covers this offset.</summary>
+    CheckpointOutdated = 46,
+
+    /// <summary>Another upload of a checkpoint started before this one was complete.</summary>
+    CheckpointIncomplete = 47,
+
+    /// <summary>The readiness check of the member failed.</summary>
+    NotReady = 48,
+
+    /// <summary>The request must be sent to the leader.</summary>
+    NotLeader = 49,
+
+    /// <summary>No other member became the leader in time.</summary>
+    LeaderTransferFailed = 50,
+
+    /// <summary>
+    /// The configured members belong to different clusters, or not to the expected one. The client detects this.
+    /// </summary>
+    ClusterMismatch = 51,
+
+    /// <summary>The HTTP path does not exist.</summary>
+    PathNotFound = 52,
+
+    /// <summary>The HTTP path does not support this method.</summary>
+    MethodNotAllowed = 53,
+
+    /// <summary>The HTTP request body exceeds its limit.</summary>
+    BodyTooLarge = 54,
+
+    /// <summary>The HTTP request body has the wrong content type.</summary>
+    UnsupportedMediaType = 55,
+
+    /// <summary>The member does not accept the host name in the HTTP request.</summary>
+    HostNotAllowed = 56,
+
+    /// <summary>The HTTP request comes from a web page whose origin is not allowed.</summary>
+    CrossOrigin = 57,
+}

@@ -1,0 +1,76 @@
+namespace Ordo.Client;
+
+// Inspecting and maintaining the register of a sequence that has a format.
+public partial interface ISequence
+{
+    /// <summary>Looks up an idempotency key, even if its numbers have been voided.</summary>
+    /// <remarks>To get numbers that you may use, call <see cref="GetByIdempotencyKeyAsync"/> instead.</remarks>
+    /// <param name="idempotencyKey">1 to 200 visible ASCII characters.</param>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <returns>What the key received, or null if the sequence or the key does not exist, or the key expired.</returns>
+    /// <exception cref="ArgumentException">The key is invalid.</exception>
+    /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
+    Task<IdempotencyKeyStatus?> DescribeIdempotencyKeyAsync(
+        string idempotencyKey,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Reads the entries of the register, all as they were at one log position.</summary>
+    /// <remarks>The client's timeout applies to each page instead of the whole read.</remarks>
+    /// <param name="filter">The entries to read, or null for all that are not archived.</param>
+    /// <param name="readLevel">The consistency of the read.</param>
+    /// <param name="cancellationToken">Cancels the enumeration.</param>
+    /// <returns>At least one page, with the entries ordered by period and ID.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The register, period or number does not exist, or entries were archived during the read.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">
+    /// No member answered in time, or the read broke off. Start again, because it cannot be resumed.
+    /// </exception>
+    IAsyncEnumerable<RegisterEntryPage> ReadRegisterAsync(
+        RegisterFilter? filter = null,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    );
+
+    /// <summary>Changes the format, starting with the first period that has no numbers yet.</summary>
+    /// <param name="format">See <see cref="NumberFormat.Format"/>.</param>
+    /// <param name="cancellationToken">Ends the wait. The format may still be changed.</param>
+    /// <returns>The sequence after the change.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// The register does not exist or has only one period, or the format is invalid or could repeat a number.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">The format was not changed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The format may have been changed. A retry is safe.</exception>
+    Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default);
+
+    /// <summary>Closes a period, so that it issues no more numbers.</summary>
+    /// <param name="period">The name of the period, such as <c>2026</c>, <c>2026-12</c> or <c>2026-12-31</c>.</param>
+    /// <param name="cancellationToken">Ends the wait. The change may still take effect.</param>
+    /// <returns>A task that completes when the change is in effect.</returns>
+    /// <exception cref="OrdoRejectedException">The register or the period does not exist.</exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was changed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The change may have taken effect. A retry is safe.</exception>
+    Task ClosePeriodAsync(string period, CancellationToken cancellationToken = default);
+
+    /// <summary>Lets a closed period issue numbers again.</summary>
+    /// <inheritdoc cref="ClosePeriodAsync"/>
+    Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default);
+
+    /// <summary>Removes entries that you have read with <see cref="ReadRegisterAsync"/> and stored elsewhere.</summary>
+    /// <remarks>Read without a filter, or filter only by the same period. Other filters do not apply here.</remarks>
+    /// <param name="position">
+    /// The <see cref="RegisterEntryPage.Position"/> of the read. Numbers that were issued later stay in the register.
+    /// </param>
+    /// <param name="period">The only period to archive, or null for all periods.</param>
+    /// <param name="cancellationToken">Ends the wait. The entries may still be removed.</param>
+    /// <returns>The number of entries that were removed.</returns>
+    /// <exception cref="OrdoRejectedException">
+    /// Nothing was removed. With <see cref="OrdoErrorCode.RegisterChanged"/>, a number was voided after the read.
+    /// </exception>
+    /// <exception cref="OrdoUnavailableException">Nothing was removed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The entries may have been removed. Keep your copy.</exception>
+    Task<long> ArchiveAsync(ulong position, string? period = null, CancellationToken cancellationToken = default);
+}

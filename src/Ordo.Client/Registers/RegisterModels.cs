@@ -1,0 +1,98 @@
+namespace Ordo.Client;
+
+/// <summary>The settings and periods of a register, which is a sequence with a format.</summary>
+/// <param name="Period">When numbering restarts.</param>
+/// <param name="YearStart">The month and day on which a year begins, such as <c>07-01</c>.</param>
+/// <param name="IsChronological">Whether no number is dated earlier than the one before it.</param>
+/// <param name="Formats">All formats, oldest first. There is at least one.</param>
+/// <param name="Periods">The periods that the register knows, earliest first.</param>
+public sealed record RegisterInfo(
+    NumberPeriod Period,
+    string YearStart,
+    bool IsChronological,
+    IReadOnlyList<RegisterFormatInfo> Formats,
+    IReadOnlyList<RegisterPeriodInfo> Periods
+);
+
+/// <summary>One of the formats of a register.</summary>
+/// <param name="FromPeriod">The first period that uses the format, or null for the original format.</param>
+/// <param name="Format">See <see cref="NumberFormat.Format"/>.</param>
+public sealed record RegisterFormatInfo(string? FromPeriod, string Format);
+
+/// <summary>One period of a register.</summary>
+/// <param name="Name">The name of the period, such as <c>2026</c>, <c>2026-12</c> or <c>2026-12-31</c>.</param>
+/// <param name="Start">The first ID of the period.</param>
+/// <param name="LastId">The last ID that was issued, or <c>Start - 1</c> if there is none.</param>
+/// <param name="LastNumber">The last formatted number, or null if there is none.</param>
+/// <param name="FirstRetainedId">IDs below this one have been archived.</param>
+/// <param name="VoidedCount">How many of the retained numbers are void.</param>
+/// <param name="ClosedAt">When the period was closed, or null while it is open.</param>
+public sealed record RegisterPeriodInfo(
+    string Name,
+    long Start,
+    long LastId,
+    string? LastNumber,
+    long FirstRetainedId,
+    long VoidedCount,
+    DateTimeOffset? ClosedAt
+);
+
+/// <summary>Selects entries of a register. A property that is null selects all. Bounds are inclusive.</summary>
+public sealed record RegisterFilter
+{
+    /// <summary>The name of a period, such as <c>2026</c>.</summary>
+    public string? Period { get; init; }
+
+    /// <summary>The lowest ID.</summary>
+    public long? FromId { get; init; }
+
+    /// <summary>The highest ID.</summary>
+    public long? ToId { get; init; }
+
+    /// <summary>The earliest document date.</summary>
+    public DateOnly? FromDate { get; init; }
+
+    /// <summary>The latest document date.</summary>
+    public DateOnly? ToDate { get; init; }
+
+    /// <summary>A single formatted number, or its ID if only one period has issued that ID.</summary>
+    public string? Number { get; init; }
+}
+
+/// <summary>Consecutive entries of a register.</summary>
+/// <param name="Entries">The entries. A page can be empty even if more pages follow.</param>
+/// <param name="Position">
+/// The log position at which the register was read. It is the same in all pages of one read. Pass it to
+/// <see cref="ISequence.ArchiveAsync"/>.
+/// </param>
+public sealed record RegisterEntryPage(IReadOnlyList<RegisterEntry> Entries, ulong Position);
+
+/// <summary>What a register records about one number.</summary>
+/// <param name="Number">The formatted number.</param>
+/// <param name="Period">The name of its period.</param>
+/// <param name="Id">Its ID within the period.</param>
+/// <param name="DocumentDate">The date of the document, or null if it was lost in a restore.</param>
+/// <param name="IssuedAt">When the number was issued, or null if that was lost in a restore.</param>
+/// <param name="IdempotencyKey">The idempotency key of the request, or null.</param>
+/// <param name="VoidedAt">When the number was voided, or null.</param>
+/// <param name="VoidReason">Why the number is void, or null if it is not void.</param>
+public sealed record RegisterEntry(
+    string Number,
+    string Period,
+    long Id,
+    DateOnly? DocumentDate,
+    DateTimeOffset? IssuedAt,
+    string? IdempotencyKey,
+    DateTimeOffset? VoidedAt,
+    string? VoidReason
+);
+
+/// <summary>A number that was voided.</summary>
+/// <param name="Number">The formatted number.</param>
+/// <param name="Id">Its ID within its period.</param>
+public sealed record VoidedNumberInfo(string Number, long Id);
+
+/// <summary>What a sequence has issued for an idempotency key.</summary>
+/// <param name="Ids">The IDs.</param>
+/// <param name="IsVoided">Whether at least one of the numbers is void. They must then not be used.</param>
+public sealed record IdempotencyKeyStatus(IdRange Ids, bool IsVoided);

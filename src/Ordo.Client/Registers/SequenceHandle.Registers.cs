@@ -1,0 +1,125 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+internal sealed partial class SequenceHandle
+{
+    public async Task<IdempotencyKeyStatus?> DescribeIdempotencyKeyAsync(
+        string idempotencyKey,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(idempotencyKey);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var reply = await client
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, options) => member.SequencesClient.DescribeKeyAsync(request, options),
+                new GetKeyRequest
+                {
+                    Name = Name,
+                    Key = idempotencyKey,
+                    Level = (Protocol.V1.ReadLevel)readLevel,
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply is null ? null : new IdempotencyKeyStatus(ProtocolMapper.ToIdRange(reply.Ids), reply.Voided);
+    }
+
+    public async IAsyncEnumerable<RegisterEntryPage> ReadRegisterAsync(
+        RegisterFilter? filter = null,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        var request = new ReadLinesRequest
+        {
+            Name = Name,
+            Period = filter?.Period ?? "",
+            FromId = filter?.FromId ?? 0,
+            FromDate = filter?.FromDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
+            ToDate = filter?.ToDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
+            Number = filter?.Number ?? "",
+            Level = (Protocol.V1.ReadLevel)readLevel,
+        };
+        if (filter?.ToId is { } toId)
+        {
+            request.ToId = toId;
+        }
+
+        var pages = client.StreamInvoker.ReadAsync(
+            (member, options) => member.RegistersClient.ReadLines(request, options),
+            cancellationToken
+        );
+        await foreach (var page in pages.ConfigureAwait(false))
+        {
+            yield return new RegisterEntryPage([.. page.Lines.Select(ProtocolMapper.ToRegisterEntry)], page.Position);
+        }
+    }
+
+    public async Task<SequenceInfo> SetFormatAsync(string format, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(format);
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.RegistersClient.SetFormatAsync(request, options),
+                new SetFormatRequest { Name = Name, Format = format },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ProtocolMapper.ToSequenceInfo(reply);
+    }
+
+    public Task ClosePeriodAsync(string period, CancellationToken cancellationToken = default) =>
+        CloseOrReopenPeriodAsync(period, reopen: false, cancellationToken);
+
+    public Task ReopenPeriodAsync(string period, CancellationToken cancellationToken = default) =>
+        CloseOrReopenPeriodAsync(period, reopen: true, cancellationToken);
+
+    public async Task<long> ArchiveAsync(
+        ulong position,
+        string? period = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.RegistersClient.ArchiveAsync(request, options),
+                new ArchiveRequest
+                {
+                    Name = Name,
+                    Position = position,
+                    Period = period ?? "",
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply.Removed;
+    }
+
+    private Task<ClosePeriodReply> CloseOrReopenPeriodAsync(
+        string period,
+        bool reopen,
+        CancellationToken cancellationToken
+    )
+    {
+        ArgumentNullException.ThrowIfNull(period);
+        return client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, options) => member.RegistersClient.ClosePeriodAsync(request, options),
+            new ClosePeriodRequest
+            {
+                Name = Name,
+                Period = period,
+                Reopen = reopen,
+            },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+    }
+}

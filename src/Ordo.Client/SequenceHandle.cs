@@ -1,0 +1,254 @@
+using System.Globalization;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>Binds the name of a sequence to a client. It holds no state of the sequence.</summary>
+internal sealed partial class SequenceHandle(OrdoClient client, string name, bool mustExist) : ISequence
+{
+    private volatile CachedIssueRequest? _cachedIssueRequest;
+
+    public string Name { get; } = name;
+
+    public bool MustExist { get; } = mustExist;
+
+    public ValueTask<long> NextAsync(string? idempotencyKey = null, CancellationToken cancellationToken = default)
+    {
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        if (OrdoClientTelemetry.HasNextIdCallListeners)
+        {
+            return AwaitFirstIdOfRangeAsync(RequestIdsWithTelemetryAsync(1, idempotencyKey, cancellationToken));
+        }
+
+        var request = client.EnqueueNextIdRequest(this, 1, idempotencyKey, cancellationToken);
+        return new ValueTask<long>(request, request.ValueTaskVersion);
+    }
+
+    public ValueTask<IdRange> NextAsync(
+        int count,
+        string? idempotencyKey = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckIdCount(count);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        return OrdoClientTelemetry.HasNextIdCallListeners
+            ? RequestIdsWithTelemetryAsync(count, idempotencyKey, cancellationToken)
+            : RequestIdsAsync(count, idempotencyKey, cancellationToken);
+    }
+
+    public async Task<SequenceInfo> CreateAsync(
+        long start = 1,
+        long step = 1,
+        TimeSpan? keyRetention = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckSequenceSettings(start, step, keyRetention);
+        var request = new CreateRequest
+        {
+            Name = Name,
+            Start = start,
+            Step = step,
+            KeyRetentionMs = (long)(keyRetention?.TotalMilliseconds ?? 0),
+        };
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.SequencesClient.CreateAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ProtocolMapper.ToSequenceInfo(reply);
+    }
+
+    public ValueTask<IdRange> NextAsync(
+        DateOnly date,
+        string? idempotencyKey = null,
+        int count = 1,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckDocumentDateAndNumberCount(date, count);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var issue =
+            _cachedIssueRequest is { } cached && cached.Date == date && cached.Count == count
+                ? cached.Request
+                : CreateAndCacheIssueRequest(date, count);
+        return OrdoClientTelemetry.HasNextIdCallListeners
+            ? OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, () =>
+                RequestIdsAsync(issue, idempotencyKey, cancellationToken)
+            )
+            : RequestIdsAsync(issue, idempotencyKey, cancellationToken);
+    }
+
+    /// <summary>Most consecutive documents have the same date, so their requests share one payload.</summary>
+    private Issue CreateAndCacheIssueRequest(DateOnly date, int count)
+    {
+        var issue = new Issue { Date = date.ToString("O", CultureInfo.InvariantCulture), Count = (uint)count };
+        _cachedIssueRequest = new CachedIssueRequest(date, count, issue);
+        return issue;
+    }
+
+    public async Task<VoidedNumberInfo> VoidNumberAsync(
+        string number,
+        string reason,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(number);
+        ArgumentNullException.ThrowIfNull(reason);
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.RegistersClient.VoidAsync(request, options),
+                new VoidRequest
+                {
+                    Name = Name,
+                    Number = number,
+                    Reason = reason,
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return new VoidedNumberInfo(reply.Number, reply.Id);
+    }
+
+    public async Task<SequenceInfo> CreateAsync(NumberFormat format, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(format);
+        ClientLimits.CheckSequenceSettings(format.Start, step: 1, format.KeyRetention);
+        var request = new CreateRegisterRequest
+        {
+            Name = Name,
+            Format = format.Format,
+            Period = format.Period == NumberPeriod.Never ? "" : format.Period.ToString().ToLowerInvariant(),
+            YearStart = format.YearStart,
+            Chronological = format.IsChronological,
+            Start = format.Start,
+            KeyRetentionMs = (long)(format.KeyRetention?.TotalMilliseconds ?? 0),
+            PeriodStartIds = { format.PeriodStartIds.ToDictionary() },
+        };
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.RegistersClient.CreateAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ProtocolMapper.ToSequenceInfo(reply);
+    }
+
+    public async Task<SequenceInfo> SetKeyRetentionAsync(
+        TimeSpan keyRetention,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckKeyRetention(keyRetention);
+        var request = new SetKeyRetentionRequest { Name = Name, KeyRetentionMs = (long)keyRetention.TotalMilliseconds };
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.SequencesClient.SetKeyRetentionAsync(request, options),
+                request,
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ProtocolMapper.ToSequenceInfo(reply);
+    }
+
+    public async Task<SequenceInfo?> GetAsync(
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var reply = await client
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, options) => member.SequencesClient.GetAsync(request, options),
+                new GetRequest { Name = Name, Level = ProtocolMapper.ToProtoLevel(readLevel) },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply is null ? null : ProtocolMapper.ToSequenceInfo(reply);
+    }
+
+    public async Task<IdRange?> GetByIdempotencyKeyAsync(
+        string idempotencyKey,
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(idempotencyKey);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        var reply = await client
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, options) => member.SequencesClient.GetKeyAsync(request, options),
+                new GetKeyRequest
+                {
+                    Name = Name,
+                    Key = idempotencyKey,
+                    Level = ProtocolMapper.ToProtoLevel(readLevel),
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply is null ? null : ProtocolMapper.ToIdRange(reply);
+    }
+
+    public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            await client
+                .WriteInvoker.InvokeWriteAsync(
+                    static (member, request, options) => member.SequencesClient.RemoveAsync(request, options),
+                    new RemoveRequest { Name = Name },
+                    static (request, session) => request.Session = session,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            return true;
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.SequenceNotFound)
+        {
+            return false;
+        }
+    }
+
+    private static async ValueTask<long> AwaitFirstIdOfRangeAsync(ValueTask<IdRange> ids) =>
+        (await ids.ConfigureAwait(false)).First;
+
+    private ValueTask<IdRange> RequestIdsAsync(int count, string? idempotencyKey, CancellationToken cancellationToken)
+    {
+        var request = client.EnqueueNextIdRequest(this, count, idempotencyKey, cancellationToken);
+        return new ValueTask<IdRange>(request, request.ValueTaskVersion);
+    }
+
+    private ValueTask<IdRange> RequestIdsAsync(Issue issue, string? idempotencyKey, CancellationToken cancellationToken)
+    {
+        var request = client.EnqueuePayloadRequest(
+            Name,
+            mustExist: true,
+            issue,
+            expectedOffset: null,
+            idempotencyKey,
+            cancellationToken
+        );
+        return new ValueTask<IdRange>(request, request.ValueTaskVersion);
+    }
+
+    // This is a separate method so that calls without telemetry allocate no closure.
+    private ValueTask<IdRange> RequestIdsWithTelemetryAsync(
+        int count,
+        string? idempotencyKey,
+        CancellationToken cancellationToken
+    ) =>
+        OrdoClientTelemetry.MeasureNextIdCallAsync(Name, count, () =>
+            RequestIdsAsync(count, idempotencyKey, cancellationToken)
+        );
+
+    private sealed record CachedIssueRequest(DateOnly Date, int Count, Issue Request);
+}

@@ -1,0 +1,355 @@
+using System.Buffers;
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Grpc.Core;
+using Ordo.Client.Connections;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Client;
+
+/// <summary>Binds the name of a topic to a client. Publications share their frames with requests for IDs.</summary>
+internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist)
+    : ITopic,
+        IReplicaHealthTrackerProvider
+{
+    public string Name => name;
+
+    public ReplicaHealthTracker ReplicaHealth => client.Replicas;
+
+    public ValueTask<long> PublishAsync(
+        ReadOnlyMemory<byte> data,
+        string contentType = "",
+        string? idempotencyKey = null,
+        long? expectedOffset = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckMessage(data, contentType);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        ClientLimits.CheckExpectedOffset(expectedOffset);
+        var request = client.EnqueuePayloadRequest(
+            name,
+            mustExist,
+            ToProtoMessage(data, contentType),
+            expectedOffset,
+            idempotencyKey,
+            cancellationToken
+        );
+        return new ValueTask<long>(request, request.ValueTaskVersion);
+    }
+
+    public ValueTask<IdRange> PublishAsync(
+        IReadOnlyList<NewMessage> messages,
+        string? idempotencyKey = null,
+        long? expectedOffset = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckMessageBatch(messages);
+        ClientLimits.CheckIdempotencyKey(idempotencyKey);
+        ClientLimits.CheckExpectedOffset(expectedOffset);
+        var publication = new Publication
+        {
+            Messages = { messages.Select(static message => ToProtoMessage(message.Data, message.ContentType)) },
+        };
+        var request = client.EnqueuePayloadRequest(
+            name,
+            mustExist,
+            publication,
+            expectedOffset,
+            idempotencyKey,
+            cancellationToken
+        );
+        return new ValueTask<IdRange>(request, request.ValueTaskVersion);
+    }
+
+    public async IAsyncEnumerable<TopicMessage> ReadAsync(
+        TopicCursor from = default,
+        [EnumeratorCancellation] CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckOffset(from.Offset, min: 0);
+
+        // A stream that reconnects before its first message must already know which topic the offset belongs to.
+        var topicInfo = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        var cursor = from.TopicId == 0 ? new TopicCursor(from.Offset, topicInfo?.Id ?? 0) : from;
+        using var subscription = new TopicSubscription(client, name, cursor, waitForTopic: !mustExist);
+        while (true)
+        {
+            var frame = await subscription.ReadFrameAsync(cancellationToken).ConfigureAwait(false);
+            foreach (var message in frame.Messages)
+            {
+                yield return ProtocolMapper.ToTopicMessage(message, frame.TopicId);
+            }
+        }
+    }
+
+    public async Task<TopicMessagePage> ReadPageAsync(
+        TopicCursor from = default,
+        int maxCount = 1000,
+        TimeSpan wait = default,
+        string? consumer = null,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckOffset(from.Offset, min: 0);
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxCount);
+        ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, TimeSpan.FromMinutes(5));
+        if (consumer is not null)
+        {
+            ClientLimits.CheckName(consumer, "consumer");
+        }
+
+        client.UnaryInvoker.ThrowIfClosed();
+        var frame = await client
+            .UnaryInvoker.InvokeAsync(
+                static (member, request, options) => member.TopicsClient.ReadAsync(request, options),
+                new ReadMessagesRequest
+                {
+                    Topic = name,
+                    Next = from.Offset,
+                    TopicId = from.TopicId,
+                    Limit = (uint)maxCount,
+                    WaitMs = (uint)wait.TotalMilliseconds,
+                    Consumer = consumer ?? "",
+                },
+                client.UnaryInvoker.DeadlineForNewCall + wait,
+                ThrowIfOffsetOutOfRange,
+                cancellationToken,
+                attemptTimeout: client.Settings.StallTimeout + wait
+            )
+            .ConfigureAwait(false);
+        return new TopicMessagePage(
+            [.. frame.Messages.Select(message => ProtocolMapper.ToTopicMessage(message, frame.TopicId))],
+            new TopicCursor(frame.Next, frame.TopicId)
+        );
+
+        static void ThrowIfOffsetOutOfRange(MemberCallException failure)
+        {
+            if (ErrorTable.TryParse(failure.ReasonCode, out var code) && code == OrdoErrorCode.OffsetOutOfRange)
+            {
+                throw ErrorTable.CreateException(
+                    code,
+                    failure.Message,
+                    (failure.InnerException as RpcException)?.Trailers
+                );
+            }
+        }
+    }
+
+    public async Task<TopicInfo> UpdateRetentionAsync(
+        TopicRetentionUpdate update,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(update);
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.TopicsClient.UpdateRetentionAsync(request, options),
+                ProtocolMapper.ToUpdateRetentionRequest(name, update),
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ProtocolMapper.ToTopicInfo(reply);
+    }
+
+    public Task<TopicInfo> CreateAsync(
+        TopicRetention? retention = null,
+        CancellationToken cancellationToken = default
+    ) => CreateOrSetRetentionAsync(retention ?? new TopicRetention(), isUpdate: false, cancellationToken);
+
+    public Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default) =>
+        CreateOrSetRetentionAsync(retention, isUpdate: true, cancellationToken);
+
+    public async Task<TopicInfo?> GetAsync(
+        ReadLevel readLevel = ReadLevel.Linearizable,
+        CancellationToken cancellationToken = default
+    )
+    {
+        var reply = await client
+            .UnaryInvoker.InvokeReadOrDefaultAsync(
+                static (member, request, options) => member.TopicsClient.GetAsync(request, options),
+                new GetTopicRequest { Name = name, Level = ProtocolMapper.ToProtoLevel(readLevel) },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return reply is null ? null : ProtocolMapper.ToTopicInfo(reply);
+    }
+
+    public async Task<bool> RemoveAsync(CancellationToken cancellationToken = default)
+    {
+        try
+        {
+            await client
+                .WriteInvoker.InvokeWriteAsync(
+                    static (member, request, options) => member.TopicsClient.RemoveAsync(request, options),
+                    new RemoveRequest { Name = name },
+                    static (request, session) => request.Session = session,
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+            return true;
+        }
+        catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.TopicNotFound)
+        {
+            return false;
+        }
+    }
+
+    public Task SetConsumerOffsetAsync(
+        string consumer,
+        TopicCursor cursor,
+        bool allowRewind = false,
+        CancellationToken cancellationToken = default
+    )
+    {
+        ClientLimits.CheckName(consumer, "consumer");
+        ClientLimits.CheckOffset(cursor.Offset, min: 0);
+        return client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, options) => member.TopicsClient.SetConsumerOffsetAsync(request, options),
+            new SetConsumerOffsetRequest
+            {
+                Topic = name,
+                Consumer = consumer,
+                Next = cursor.Offset,
+                TopicId = cursor.TopicId,
+                AllowRewind = allowRewind,
+            },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+    }
+
+    public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
+    {
+        ClientLimits.CheckOffset(offset, min: 1);
+        return client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, options) => member.TopicsClient.SkipAsync(request, options),
+            new SkipRequest
+            {
+                Topic = name,
+                Offset = offset,
+                TopicId = topicId,
+            },
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+    }
+
+    public async Task SaveCheckpointAsync(TopicCheckpoint checkpoint, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(checkpoint);
+        var (offset, state, topicId) = checkpoint;
+        ClientLimits.CheckOffset(offset, min: 1);
+        ClientLimits.CheckCheckpointSize(state);
+        var uploadId = (ulong)Random.Shared.NextInt64();
+        var partIndex = 0u;
+        for (var position = 0; position < state.Length || partIndex == 0; position += ClientLimits.CheckpointPartBytes)
+        {
+            var bytes = state.Span[position..Math.Min(state.Length, position + ClientLimits.CheckpointPartBytes)];
+            await SaveCheckpointPartAsync(
+                    new SaveCheckpointRequest
+                    {
+                        Topic = name,
+                        Upload = uploadId,
+                        Part = partIndex++,
+                        Data = ByteString.CopyFrom(bytes),
+                    },
+                    cancellationToken
+                )
+                .ConfigureAwait(false);
+        }
+
+        await SaveCheckpointPartAsync(
+                new SaveCheckpointRequest
+                {
+                    Topic = name,
+                    Upload = uploadId,
+                    Part = partIndex,
+                    Offset = offset,
+                    TopicId = topicId,
+                },
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+    }
+
+    public async Task<TopicCheckpoint?> GetCheckpointAsync(CancellationToken cancellationToken = default)
+    {
+        var state = new ArrayBufferWriter<byte>();
+        var request = new LoadCheckpointRequest { Topic = name };
+        ulong? topicId = null;
+        while (await LoadCheckpointPartAsync(request, cancellationToken).ConfigureAwait(false) is { } part)
+        {
+            topicId ??= part.TopicId;
+            if (part.TopicId != topicId)
+            {
+                break; // The topic was recreated or restored, and this part belongs to another checkpoint.
+            }
+
+            state.Write(part.Data.Span);
+            request.Offset = part.Offset;
+            if (++request.Part == part.Parts)
+            {
+                return new TopicCheckpoint(part.Offset, state.WrittenMemory, part.TopicId);
+            }
+        }
+
+        // If a newer checkpoint has replaced this one during the download, start again.
+        return request.Part == 0 ? null : await GetCheckpointAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>
+    /// Copies the data, because the request can outlive the call, and an in-process member keeps the bytes.
+    /// </summary>
+    private static Protocol.V1.NewMessage ToProtoMessage(ReadOnlyMemory<byte> data, string contentType) =>
+        new() { Data = ByteString.CopyFrom(data.Span), Type = contentType };
+
+    private Task<CheckpointPart?> LoadCheckpointPartAsync(
+        LoadCheckpointRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        client.UnaryInvoker.InvokeReadOrDefaultAsync(
+            static (member, request, options) => member.TopicsClient.LoadCheckpointAsync(request, options),
+            request,
+            cancellationToken
+        );
+
+    private Task<SaveCheckpointReply> SaveCheckpointPartAsync(
+        SaveCheckpointRequest request,
+        CancellationToken cancellationToken
+    ) =>
+        client.WriteInvoker.InvokeWriteAsync(
+            static (member, request, options) => member.TopicsClient.SaveCheckpointAsync(request, options),
+            request,
+            static (request, session) => request.Session = session,
+            cancellationToken
+        );
+
+    private async Task<TopicInfo> CreateOrSetRetentionAsync(
+        TopicRetention retention,
+        bool isUpdate,
+        CancellationToken cancellationToken
+    )
+    {
+        var request = new SetTopicRequest
+        {
+            Name = name,
+            Retention = ProtocolMapper.ToProtoRetention(retention),
+            Change = isUpdate,
+        };
+        return ProtocolMapper.ToTopicInfo(
+            await client
+                .WriteInvoker.InvokeWriteAsync(
+                    static (member, request, options) => member.TopicsClient.SetAsync(request, options),
+                    request,
+                    static (request, session) => request.Session = session,
+                    cancellationToken
+                )
+                .ConfigureAwait(false)
+        );
+    }
+}

@@ -1,0 +1,199 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>
+/// Puts the commands of all members into one total order, and delivers them to one <see cref="Member"/> in that order.
+/// </summary>
+/// <remarks>
+/// <para>
+/// A backend is a pure state machine that is called only during the member's step. It requests I/O through
+/// <see cref="MemberEffects"/>, and it receives the results through <see cref="HandleInput"/>.
+/// </para>
+/// <para>
+/// In each step, the member calls <see cref="BeginStep"/>, <see cref="HandleInput"/> for each input,
+/// <see cref="DispatchRequests"/> and <see cref="CollectEffects"/>. It then applies <see cref="CommittedEntries"/> and
+/// calls <see cref="EndStep"/>. A command may be committed more than once, because the state machine applies each
+/// origin only once.
+/// </para>
+/// </remarks>
+public interface ILogBackend
+{
+    LogStatus Status { get; }
+
+    LogBackendHealth Health { get; }
+
+    /// <summary>
+    /// Whether other members depend on this one for commits, so that it should hand over before it stops.
+    /// </summary>
+    bool IsNeededByPeers { get; }
+
+    /// <summary>
+    /// Whether the member should call <see cref="PublishStatus"/> now instead of at the next interval.
+    /// </summary>
+    bool ShouldPublishStatus { get; }
+
+    /// <summary>
+    /// The entries that the member must apply in this step. The list is valid until <see cref="EndStep"/>.
+    /// </summary>
+    List<RaftEntry> CommittedEntries { get; }
+
+    /// <summary>When the backend needs a step even if no input arrives.</summary>
+    Instant NextStepAt { get; }
+
+    void BeginStep(StepTime time);
+
+    /// <summary>
+    /// Handles an input that the member does not consume itself, such as the result of requested I/O.
+    /// </summary>
+    void HandleInput(MemberInput input);
+
+    /// <summary>
+    /// Proposes the commands in <see cref="LogBackendSetup.Proposals"/>, and requests a read barrier for the reads in
+    /// <see cref="LogBackendSetup.Reads"/>. The backend may leave requests in their queue for a later step.
+    /// </summary>
+    void DispatchRequests(OrdoState state, MemberEffects effects);
+
+    /// <summary>Makes the member's status known to the other members.</summary>
+    void PublishStatus(MemberStatus status, MemberEffects effects);
+
+    /// <summary>Adds the I/O of this step to the effects, and fills <see cref="CommittedEntries"/>.</summary>
+    /// <param name="effects">The effects of this step.</param>
+    /// <param name="metadata">The metadata that the member stores with its next log record. It may be updated.</param>
+    void CollectEffects(MemberEffects effects, ref MemberMetadata metadata);
+
+    /// <summary>Reports that the member has applied a no-op entry.</summary>
+    void OnNoOpApplied(Term term, OrdoState state);
+
+    /// <summary>
+    /// Asks the backend to remember locally what has been committed so far, if it can, so that the member can apply it
+    /// again after a restart without reaching a quorum.
+    /// </summary>
+    void PersistCommitIndex();
+
+    /// <summary>Reports confirmed read barriers to the read queue, and adds the snapshot I/O to the effects.</summary>
+    void EndStep(MemberEffects effects);
+
+    /// <summary>Reports a durable snapshot. The backend may discard the entries that it covers.</summary>
+    /// <param name="index">The last entry that the snapshot covers.</param>
+    /// <param name="isRepair">Whether the snapshot replaces one that may be corrupt.</param>
+    void OnSnapshotSaved(LogIndex index, bool isRepair);
+
+    /// <summary>Continues the log after a snapshot that came from another member and is now durable.</summary>
+    /// <returns>False if the member has already applied more, so that the snapshot must not become its state.</returns>
+    bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration);
+
+    /// <summary>Returns why this member cannot change the cluster configuration now, or null if it can.</summary>
+    Failure? CheckCanChangeMembership();
+
+    /// <summary>Proposes a cluster configuration. Returns false if the backend accepts none at the moment.</summary>
+    bool TryProposeConfiguration(ClusterConfiguration configuration);
+
+    /// <summary>Whether another member is known to have almost all entries.</summary>
+    bool IsMemberCaughtUp(MemberId member);
+
+    /// <summary>
+    /// Hands leadership to a member, or to the best candidate. It has no effect unless this member leads.
+    /// </summary>
+    void TransferLeadership(MemberId to = default);
+}
+
+/// <summary>
+/// Creates the <see cref="ILogBackend"/> of a member, and describes what is true of it before it runs.
+/// </summary>
+public interface ILogBackendFactory
+{
+    /// <summary>
+    /// The value of the <c>backend</c> setting. A data directory stays with the backend that created it.
+    /// </summary>
+    string Name { get; }
+
+    /// <summary>
+    /// Whether the member's own disk holds the log. If not, the member saves a snapshot before it stops, and it learns
+    /// about entries after its snapshot only once the backend is available.
+    /// </summary>
+    bool StoresLogLocally { get; }
+
+    /// <summary>Why leadership can never be transferred with this backend, or null if it can.</summary>
+    string? LeaderTransferRejection { get; }
+
+    /// <summary>Explains to an operator that a read barrier was not confirmed in time, and what to check.</summary>
+    string DescribeBarrierTimeout(TimeSpan timeout);
+
+    /// <summary>
+    /// Returns the cluster configuration if it follows from the settings alone. Returns null if the members agree on it
+    /// in a bootstrap and store its changes in the log.
+    /// </summary>
+    /// <param name="members">The configured members.</param>
+    /// <param name="self">This member.</param>
+    /// <param name="directoryId">The ID of this member's data directory.</param>
+    ClusterConfiguration? CreateStaticConfiguration(IEnumerable<MemberId> members, MemberId self, Guid directoryId);
+
+    ILogBackend Create(LogBackendSetup setup);
+}
+
+/// <summary>What a backend starts with.</summary>
+/// <param name="Options">The options of the member.</param>
+/// <param name="Recovered">What the member found in its data directory.</param>
+/// <param name="Configuration">The cluster configuration as of the recovered snapshot.</param>
+/// <param name="Proposals">The member's commands that wait to be committed.</param>
+/// <param name="Reads">The member's reads that wait for a read barrier.</param>
+/// <param name="Seed">The seed for all random choices.</param>
+/// <param name="Start">The time at which the member starts.</param>
+public sealed record LogBackendSetup(
+    MemberOptions Options,
+    RecoveredState Recovered,
+    ClusterConfiguration Configuration,
+    ProposalQueue Proposals,
+    LinearizableReadQueue Reads,
+    ulong Seed,
+    StepTime Start
+);
+
+/// <summary>How far a member's log has progressed. A backend without a leader reports a follower in term 0.</summary>
+/// <param name="Role">The role of this member.</param>
+/// <param name="Leader">The leader, or <see cref="MemberId.None"/>.</param>
+/// <param name="Term">The current term.</param>
+/// <param name="LeaderChangeCount">How many leaders this member has followed or been.</param>
+/// <param name="LastIndex">The last entry that the member has received.</param>
+/// <param name="FlushedIndex">The last of those entries that is durable.</param>
+/// <param name="CommitIndex">The last entry that is known to be committed.</param>
+public readonly record struct LogStatus(
+    ConsensusRole Role,
+    MemberId Leader,
+    Term Term,
+    long LeaderChangeCount,
+    LogIndex LastIndex,
+    LogIndex FlushedIndex,
+    LogIndex CommitIndex
+);
+
+/// <summary>Whether a backend can serve this member. Each text is a message for clients and operators.</summary>
+/// <param name="Outage">Why the member receives no new entries, or null. Requests wait for an outage to end.</param>
+/// <param name="CommandRejection">Why new commands are rejected at once, or null.</param>
+/// <param name="ReadRejection">Why new linearizable reads are rejected at once, or null.</param>
+/// <param name="IsStalled">
+/// Whether this member is stuck while others can continue. Its pending commands then fail with
+/// <paramref name="CommandRejection"/>, so that their clients try another member.
+/// </param>
+public readonly record struct LogBackendHealth(
+    string? Outage,
+    string? CommandRejection = null,
+    string? ReadRejection = null,
+    bool IsStalled = false
+)
+{
+    /// <summary>Whether the member is in contact with a quorum that commits entries.</summary>
+    public bool IsAvailable => Outage is null;
+
+    /// <summary>Why the backend is unhealthy, or null if it is healthy.</summary>
+    public string? Problem => CommandRejection ?? Outage;
+}
+
+/// <summary>I/O that only one backend understands. The member passes it to that backend's driver unchanged.</summary>
+public abstract record LogBackendRequest;
+
+/// <summary>An input that only one backend understands. The member passes it to that backend unchanged.</summary>
+public abstract record LogBackendInput : MemberInput;

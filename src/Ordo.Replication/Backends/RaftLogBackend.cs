@@ -1,0 +1,454 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication.Wire;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>The log backend in which the members replicate the log themselves with Raft.</summary>
+/// <remarks>
+/// Any member accepts commands. A follower forwards them to the leader, and forwards them again after a leader change.
+/// On the leader, <see cref="GroupCommitPolicy"/> decides when to propose, and
+/// <see cref="ForwardedCommandDeduplicator"/> appends each command only once and in the order of its origin.
+/// </remarks>
+internal sealed class RaftLogBackend : ILogBackend
+{
+    /// <summary>
+    /// The limit for buffered <see cref="ForwardedCommands"/> messages. A leader that is not ready drops further
+    /// messages. A ready leader stops waiting for a larger batch.
+    /// </summary>
+    private const int MaxBufferedForwardMessages = 128;
+
+    private const string NoLeaderMessage =
+        "No leader is known. A quorum of the voters must be running and able to reach each other.";
+    private const string LeaderDiskFullMessage =
+        "The disk of the leader is full, and another member takes over. Retry after a moment.";
+    private const string DiskStalledMessage =
+        "The disk of this member does not answer. Send the request to another member.";
+
+    private readonly MemberOptions _options;
+    private readonly MemberId _selfId;
+    private readonly ulong _incarnation;
+    private readonly TimeSpan _diskStallTimeout;
+    private readonly ProposalQueue _proposals;
+    private readonly LinearizableReadQueue _reads;
+    private readonly ForwardedCommandDeduplicator _commandAdmission = new();
+    private readonly ClusterClock _clusterClock;
+    private readonly List<(MemberId From, ForwardedCommands Commands)> _bufferedForwardedCommands = [];
+
+    private RaftEffects _raftEffects = new();
+    private GroupCommitPolicy _groupCommitPolicy;
+    private StepTime _stepTime;
+    private bool _hasFreeDiskSpace = true;
+    private Instant _flushStartedAt = Instant.DistantFuture;
+    private bool _isWaitingForGroupCommit;
+    private (Term Term, MemberId Leader) _lastKnownLeader;
+    private long _leaderChangeCount;
+
+    public RaftLogBackend(LogBackendSetup setup)
+    {
+        _options = setup.Options;
+        _selfId = _options.RaftOptions.Self;
+        _incarnation = setup.Recovered.IncarnationRecord.Incarnation;
+        _diskStallTimeout = 2 * _options.RaftOptions.ElectionTimeoutMax;
+        _proposals = setup.Proposals;
+        _reads = setup.Reads;
+        _stepTime = setup.Start;
+        _clusterClock = new ClusterClock(
+            _selfId,
+            setup.Recovered.Metadata.ClusterTimeCheckpoint,
+            setup.Start,
+            _options.InitialConfiguration.IsNamedCluster
+        );
+        _groupCommitPolicy = new GroupCommitPolicy(Now);
+        var recovered = setup.Recovered.RaftState with { Membership = setup.Configuration.Membership };
+        Raft = new RaftMachine(_options.RaftOptions, recovered, setup.Seed, Now);
+    }
+
+    public RaftMachine Raft { get; }
+
+    public LogStatus Status =>
+        new(Role, Raft.Leader, Raft.Term, _leaderChangeCount, Raft.LastIndex, Raft.FlushedIndex, Raft.CommitIndex);
+
+    public LogBackendHealth Health
+    {
+        get
+        {
+            var outage = Raft.Leader.IsNone ? NoLeaderMessage : null;
+            if (!_hasFreeDiskSpace)
+            {
+                return new LogBackendHealth(outage, CommandRejection: Member.DiskFullMessage);
+            }
+
+            // When a flush takes this long, another member leads by now, and clients are better off there.
+            var isDiskStalled = !IsOnlyVoter && Now - _flushStartedAt >= _diskStallTimeout;
+            return isDiskStalled
+                ? new LogBackendHealth(outage, DiskStalledMessage, DiskStalledMessage, IsStalled: true)
+                : new LogBackendHealth(outage);
+        }
+    }
+
+    public bool IsNeededByPeers => IsLeader && !IsOnlyVoter;
+
+    /// <summary>True after a leader change, and when a new leader has determined the cluster time.</summary>
+    public bool ShouldPublishStatus { get; private set; }
+
+    public List<RaftEntry> CommittedEntries => _raftEffects.CommittedEntries;
+
+    public Instant NextStepAt
+    {
+        get
+        {
+            var canForward = !IsLeader && !Raft.Leader.IsNone && _proposals.HasUnsentCommands;
+            var canPropose = CanAcceptCommands && _proposals.UnnumberedCount + _bufferedForwardedCommands.Count > 0;
+            if (canForward || (canPropose && !_isWaitingForGroupCommit) || CanRequestBarrier)
+            {
+                return Now;
+            }
+
+            return _isWaitingForGroupCommit
+                ? Instant.Min(Raft.NextTickAt, _groupCommitPolicy.BatchDeadline)
+                : Raft.NextTickAt;
+        }
+    }
+
+    private Instant Now => _stepTime.Now;
+
+    private ConsensusRole Role =>
+        Raft.Role switch
+        {
+            RaftRole.Leader => ConsensusRole.Leader,
+            RaftRole.Follower => ConsensusRole.Follower,
+            _ => ConsensusRole.Candidate,
+        };
+
+    private bool IsLeader => Raft.Leader == _selfId;
+
+    private bool IsOnlyVoter => Raft.Voters.Count == 1 && Raft.Voters[0] == _selfId;
+
+    /// <summary>
+    /// Whether this member leads, has applied all entries of earlier terms, and knows the cluster time.
+    /// </summary>
+    private bool IsReadyLeader =>
+        IsLeader && _commandAdmission.IsAdmittingInTerm(Raft.Term) && _clusterClock.QuorumTimeMs > 0;
+
+    private bool CanAcceptCommands => IsReadyLeader && Raft.CanAcceptProposals && _hasFreeDiskSpace;
+
+    private bool CanRequestBarrier => _reads.CanStartBarrier && !Raft.Leader.IsNone;
+
+    public void BeginStep(StepTime time)
+    {
+        _stepTime = time;
+        Raft.Tick(Now);
+    }
+
+    public void HandleInput(MemberInput input)
+    {
+        switch (input)
+        {
+            case PeerMessageInput peer:
+                HandlePeerMessage(peer.From, peer.Message);
+                break;
+            case LogRecordPersistedInput persisted:
+                Raft.OnPersisted(persisted.PersistId);
+                _flushStartedAt = Instant.DistantFuture;
+                SetHasFreeDiskSpace(persisted.HasFreeSpace);
+                break;
+            case FreeSpaceChangedInput freeSpace:
+                SetHasFreeDiskSpace(freeSpace.HasFreeSpace);
+                break;
+            case PeerConnectedInput connection:
+                HandlePeerConnected(connection.Peer);
+                break;
+            case PeerDisconnectedInput connection:
+                Raft.OnPeerDisconnected(connection.Peer, Now);
+                break;
+            case SnapshotOpenedInput opened:
+                Raft.OnOutgoingSnapshotOpened(opened.Snapshot);
+                break;
+            case SnapshotPartReadInput read:
+                Raft.OnSnapshotPartRead(read.To, read.Part);
+                break;
+            case SnapshotPartWrittenInput written:
+                Raft.OnSnapshotPartWritten(written.Index, written.EndOffset);
+                break;
+            case SnapshotInstallFailedInput failed:
+                Raft.OnIncomingSnapshotWriteFailed(failed.Index, Now);
+                break;
+            default:
+                throw new MemberInvariantException($"The Raft backend cannot handle {input.GetType().Name}.");
+        }
+    }
+
+    public void DispatchRequests(OrdoState state, MemberEffects effects)
+    {
+        UpdateClusterTime(state);
+        HoldOrProposeForwardedCommands(effects);
+        ProposeOrForwardLocalCommands(effects);
+        if (CanRequestBarrier)
+        {
+            Raft.RequestReadBarrier(_reads.StartBarrier(Now));
+        }
+    }
+
+    public void PublishStatus(MemberStatus status, MemberEffects effects)
+    {
+        ShouldPublishStatus = false;
+        status = status with { ClusterTimeReport = _clusterClock.CreateTimeReportToSend(_stepTime, IsLeader) };
+        foreach (var member in Raft.Membership.AllMembers)
+        {
+            if (member != _selfId)
+            {
+                effects.MessagesToSend.Add((member, status));
+            }
+        }
+    }
+
+    public void CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
+    {
+        _raftEffects = Raft.EndStepAndCollectEffects(diskIdle: true);
+        foreach (var (to, message) in _raftEffects.MessagesToSend)
+        {
+            effects.MessagesToSend.Add((to, message));
+        }
+
+        if (_raftEffects.BatchToPersist is { } batch)
+        {
+            metadata = metadata.WithClusterTimeCheckpoint(_clusterClock.UpdateCheckpoint(_stepTime));
+            effects.RecordToPersist = new LogRecord(batch, _incarnation, metadata);
+            _flushStartedAt = Now;
+        }
+    }
+
+    /// <summary>
+    /// A term starts with a no-op. Once the leader has applied it, the leader knows every command of earlier terms and
+    /// can deduplicate new ones.
+    /// </summary>
+    public void OnNoOpApplied(Term term, OrdoState state)
+    {
+        if (IsLeader && term == Raft.Term)
+        {
+            _commandAdmission.StartAdmitting(term, state);
+            _groupCommitPolicy = new GroupCommitPolicy(Now);
+            UpdateClusterTime(state);
+        }
+    }
+
+    public void PersistCommitIndex() => Raft.RequestCommitIndexPersist();
+
+    public void EndStep(MemberEffects effects)
+    {
+        foreach (var (barrierId, index) in _raftEffects.CompletedReadBarriers)
+        {
+            _reads.OnBarrierConfirmed(barrierId, index);
+        }
+
+        foreach (var barrierId in _raftEffects.FailedReadBarriers)
+        {
+            _reads.OnBarrierFailed(barrierId);
+        }
+
+        effects.ShouldOpenSnapshot = _raftEffects.ShouldOpenOutgoingSnapshot;
+        effects.SnapshotPartsToRead.AddRange(_raftEffects.SnapshotPartsToRead);
+        effects.ShouldCloseSnapshot = _raftEffects.ShouldCloseOutgoingSnapshot;
+        effects.SnapshotPartsToWrite.AddRange(_raftEffects.ReceivedSnapshotParts);
+        Raft.ClearEffects();
+    }
+
+    public void OnSnapshotSaved(LogIndex index, bool isRepair)
+    {
+        if (isRepair)
+        {
+            Raft.OnOutgoingSnapshotReplaced();
+        }
+
+        Raft.CompactLog(index, _options.MaxEntriesRetainedAfterSnapshot, _options.MaxBytesRetainedAfterSnapshot);
+    }
+
+    public bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration) =>
+        Raft.TryInstallSnapshot(index, term, configuration.Membership);
+
+    public Failure? CheckCanChangeMembership()
+    {
+        if (IsReadyLeader)
+        {
+            return null;
+        }
+
+        var reason =
+            Raft.Leader.IsNone || IsLeader
+                ? "No leader is ready. A quorum of the voters must be running. See 'ordo cluster status'."
+                : $"Member {Raft.Leader} leads, and this one does not. Send the request there.";
+        return new Failure(FailureKind.Unavailable, reason);
+    }
+
+    public bool TryProposeConfiguration(ClusterConfiguration configuration)
+    {
+        var command = new ByteWriter();
+        ClusterConfigurationCodec.WriteLogEntry(command, configuration);
+        return Raft.TryProposeMembershipChange(_selfId, command.ToArray());
+    }
+
+    public bool IsMemberCaughtUp(MemberId member) => Raft.IsFollowerCaughtUp(member);
+
+    public void TransferLeadership(MemberId to = default) => Raft.TryTransferLeadership(to, Now);
+
+    private void HandlePeerMessage(MemberId from, PeerMessage message)
+    {
+        switch (message)
+        {
+            case ConsensusMessage raftMessage:
+                Raft.Receive(from, raftMessage, Now);
+                break;
+            case ForwardedCommands forwarded:
+                BufferForwardedCommands(from, forwarded);
+                break;
+            case ForwardRejected rejection:
+                _proposals.HandleLeaderRejection(rejection);
+                break;
+            case MemberStatus status:
+                var isFromLeader = from == Raft.Leader && status.Role == ConsensusRole.Leader;
+                _clusterClock.HandlePeerTimeReport(from, status.ClusterTimeReport, isFromLeader, _stepTime);
+                break;
+        }
+    }
+
+    private void HandlePeerConnected(MemberId peer)
+    {
+        Raft.OnPeerConnected(peer);
+        if (peer == _lastKnownLeader.Leader)
+        {
+            // Commands may have been lost with the old connection. Treating the leader as new forwards them again.
+            _lastKnownLeader = default;
+        }
+    }
+
+    private void SetHasFreeDiskSpace(bool hasFreeSpace)
+    {
+        _hasFreeDiskSpace = hasFreeSpace;
+        Raft.OnFreeSpaceChanged(hasFreeSpace, Now);
+    }
+
+    /// <summary>A leader determines the cluster time once its state covers the entries of earlier leaders.</summary>
+    private void UpdateClusterTime(OrdoState state)
+    {
+        if (!IsLeader || !_commandAdmission.IsAdmittingInTerm(Raft.Term))
+        {
+            return;
+        }
+
+        var wasKnown = _clusterClock.QuorumTimeMs > 0;
+        _clusterClock.UpdateQuorumTime(state.ClusterTimeMs, Raft.Voters, _stepTime);
+
+        // The followers adopt the cluster time at once, whatever their clocks showed when they started.
+        ShouldPublishStatus |= !wasKnown && _clusterClock.QuorumTimeMs > 0;
+    }
+
+    /// <summary>A dropped message is harmless, because its sender forwards again whatever makes no progress.</summary>
+    private void BufferForwardedCommands(MemberId from, ForwardedCommands forwarded)
+    {
+        if (
+            IsLeader
+            && (IsReadyLeader || _bufferedForwardedCommands.Count < MaxBufferedForwardMessages)
+            && Raft.Membership.AllMembers.Contains(from)
+        )
+        {
+            _bufferedForwardedCommands.Add((from, forwarded));
+        }
+    }
+
+    /// <summary>Decides whether the leader proposes in this step. If so, it proposes the followers' commands.</summary>
+    private void HoldOrProposeForwardedCommands(MemberEffects effects)
+    {
+        _isWaitingForGroupCommit = false;
+        if (!IsReadyLeader)
+        {
+            return;
+        }
+
+        long waiting = _proposals.UnnumberedCount;
+        foreach (var (_, forwarded) in _bufferedForwardedCommands)
+        {
+            waiting += forwarded.Commands.Count;
+        }
+
+        if (!CanAcceptCommands || _bufferedForwardedCommands.Count >= MaxBufferedForwardMessages)
+        {
+            // The commands will be rejected, or too many are waiting. Hold nothing, and count the callers afresh.
+            _groupCommitPolicy = new GroupCommitPolicy(Now);
+        }
+        else
+        {
+            var uncommitted = Raft.LastIndex - Raft.CommitIndex;
+            _isWaitingForGroupCommit = _groupCommitPolicy.ShouldHoldBatch(Now, uncommitted, waiting);
+        }
+
+        if (_isWaitingForGroupCommit)
+        {
+            return;
+        }
+
+        var rejectionReason = _hasFreeDiskSpace ? null : LeaderDiskFullMessage;
+        foreach (var (from, forwarded) in _bufferedForwardedCommands)
+        {
+            if (Propose(from, forwarded, rejectionReason) is { } rejection)
+            {
+                effects.MessagesToSend.Add((from, rejection));
+            }
+        }
+
+        _bufferedForwardedCommands.Clear();
+    }
+
+    private void ProposeOrForwardLocalCommands(MemberEffects effects)
+    {
+        var leader = Raft.Leader;
+        if (leader.IsNone)
+        {
+            return;
+        }
+
+        if (_lastKnownLeader != (Raft.Term, leader))
+        {
+            _lastKnownLeader = (Raft.Term, leader);
+            _proposals.MarkAllForResend();
+            _clusterClock.OnLeaderChanged();
+            _leaderChangeCount++;
+            ShouldPublishStatus = true; // The new leader needs this member's view of the cluster time.
+        }
+
+        if (leader == _selfId)
+        {
+            ProposeLocalCommands();
+            return;
+        }
+
+        _bufferedForwardedCommands.Clear();
+        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
+        while (_proposals.TakeUnsentBatch(Now) is { } batch)
+        {
+            effects.MessagesToSend.Add((leader, batch));
+        }
+    }
+
+    private void ProposeLocalCommands()
+    {
+        if (_isWaitingForGroupCommit || !CanAcceptCommands)
+        {
+            return;
+        }
+
+        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
+        while (_proposals.TakeUnsentBatch(Now) is { } batch)
+        {
+            if (Propose(_selfId, batch, rejectionReason: null) is { } rejection)
+            {
+                _proposals.HandleLeaderRejection(rejection);
+                return;
+            }
+        }
+    }
+
+    private ForwardRejected? Propose(MemberId origin, ForwardedCommands commands, string? rejectionReason) =>
+        _commandAdmission.DeduplicateAndPropose(Raft, origin, commands, _clusterClock.QuorumTimeMs, rejectionReason);
+}

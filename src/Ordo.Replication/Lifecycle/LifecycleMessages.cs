@@ -1,0 +1,134 @@
+namespace Ordo.Replication;
+
+/// <summary>Explains the state of a data directory to operators and clients.</summary>
+internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry self)
+{
+    private string Directory => options.DataDirectory;
+
+    private string BootstrapSetting => $"{options.SettingPrefix}bootstrap";
+
+    /// <summary>Explains to a client why a member that is not stopping accepts no requests.</summary>
+    public string DescribeRejection(BootstrapMachine bootstrap, string? corruption) =>
+        bootstrap.State switch
+        {
+            BootstrapState.Bootstrapped => "This member is starting. Retry after a moment.",
+            BootstrapState.Bootstrapping => DescribeBootstrapProgress(bootstrap),
+            BootstrapState.NotBootstrapped when bootstrap.DiscoveredClusterId != Guid.Empty =>
+                $"This member does not belong to cluster {bootstrap.DiscoveredClusterId} yet. "
+                    + $"To add it, run: ordo cluster add {self.PeerAddress}",
+            BootstrapState.NotBootstrapped => "No cluster has been bootstrapped in this data directory. "
+                + $"Start every member once with {BootstrapSetting}.",
+            BootstrapState.DataLost =>
+                $"The data directory of this member is empty, but cluster {bootstrap.DiscoveredClusterId} knows "
+                    + "another one, so the member does not vote. Put its directory back. If that is lost, run: "
+                    + $"ordo cluster replace {self.Id}",
+            BootstrapState.RolledBack =>
+                "The data directory of this member is an older copy that lacks acknowledged entries, so the member "
+                    + "does not vote. Put its newest directory back.",
+            BootstrapState.Corrupt or BootstrapState.Replaced => (
+                $"{corruption} This member waits until a quorum of the others continues without its data directory. "
+                + "It then rejoins with an empty one."
+            ).TrimStart(),
+            BootstrapState.Removed =>
+                "This member was removed from the cluster, or another data directory has replaced its own. "
+                    + $"To have it join again, start it with an empty directory and {BootstrapSetting} off.",
+            BootstrapState.DuplicateCluster => DescribeDuplicateCluster(bootstrap),
+            _ => throw new MemberInvariantException($"Unknown bootstrap state {bootstrap.State}."),
+        };
+
+    /// <summary>Returns what to tell the operator about the current state, or null if it needs no attention.</summary>
+    public LifecycleEffect.Notify? DescribeState(BootstrapMachine bootstrap) =>
+        bootstrap.State switch
+        {
+            BootstrapState.NotBootstrapped
+                when bootstrap.DiscoveredClusterId != Guid.Empty && options.AllowsBootstrap => new(
+                LifecycleEvent.BootstrapSkipped,
+                $"Found the existing cluster {bootstrap.DiscoveredClusterId}, so this member does not bootstrap a "
+                    + "new one. It waits until that cluster admits it ('ordo cluster add' or 'replace'). "
+                    + $"Turn {BootstrapSetting} off. To create a new cluster on purpose, stop all members of the "
+                    + "existing one and empty this data directory."
+            ),
+            BootstrapState.NotBootstrapped => new(
+                LifecycleEvent.NotBootstrapped,
+                $"{Directory} is new, so this member waits until its cluster admits it ('ordo cluster add' or "
+                    + $"'replace'). To create a new cluster instead, start every member once with {BootstrapSetting}. "
+                    + "If this member had a data directory before, use that one."
+            ),
+            BootstrapState.DataLost => new(
+                LifecycleEvent.DataLost,
+                $"{Directory} is empty, but cluster {bootstrap.DiscoveredClusterId} knows another directory of this "
+                    + "member. The member neither votes nor acknowledges. Put the directory back and restart. "
+                    + $"If it is lost, run 'ordo cluster replace {self.Id}'."
+            ),
+            BootstrapState.RolledBack => new(
+                LifecycleEvent.RolledBack,
+                $"{Directory} is an older copy of this member's directory. Other members remember later "
+                    + "acknowledgments, so this member neither votes nor acknowledges. Put the newest directory back "
+                    + "and restart. See docs/OPERATIONS.md."
+            ),
+            BootstrapState.Removed => new(
+                LifecycleEvent.Removed,
+                $"This member was removed from its cluster, or another directory has replaced {Directory}. "
+                    + "To have it join again, start it with an empty directory."
+            ),
+            BootstrapState.DuplicateCluster => new(
+                LifecycleEvent.DuplicateCluster,
+                DescribeDuplicateCluster(bootstrap)
+            ),
+            _ => null,
+        };
+
+    /// <summary>Reports that a new data directory has become part of a cluster.</summary>
+    public LifecycleEffect.Notify DescribeAdmission(ClusterConfiguration configuration) =>
+        configuration.Version > 0
+            ? new(
+                LifecycleEvent.Joined,
+                $"Member {self.Id} has joined cluster {configuration.ClusterId} and is catching up."
+            )
+            : new(
+                LifecycleEvent.ClusterCreated,
+                $"{Directory} was empty, so a new cluster begins and every sequence counts from its start. If that is "
+                    + $"not intended, stop the member and set {options.SettingPrefix}data to the previous directory."
+            );
+
+    public LifecycleEffect.Notify DescribeCorruption(string corruption) =>
+        new(
+            LifecycleEvent.Corrupt,
+            $"{Directory}: {corruption} This member waits until a quorum of the others continues without this "
+                + "directory, which has not been changed. If there is no such quorum, see docs/OPERATIONS.md."
+        );
+
+    public LifecycleEffect.Notify DescribeQuarantine(string folder) =>
+        new(
+            LifecycleEvent.Quarantined,
+            $"The cluster continues without the data in {Directory}. The files were moved to its folder {folder}, "
+                + "which can be deleted. The member rejoins with an empty directory."
+        );
+
+    public string DescribeBackendMismatch(string createdWith) =>
+        $"{Directory} was created with the log backend '{createdWith}'. "
+        + $"Start the member with {options.SettingPrefix}backend {createdWith}, or use an empty directory.";
+
+    private static string DescribeBootstrapProgress(BootstrapMachine bootstrap)
+    {
+        if (bootstrap.IsWaitingForLeader)
+        {
+            return "The cluster has already been bootstrapped, and this member can join only while it has a leader. "
+                + "Start a quorum of the members that have run before.";
+        }
+
+        var reason = bootstrap.IsDiscoveringCluster
+            ? "this member first listens for an existing cluster. Retry after a moment."
+            : "this member waits for its peers. Each must run with an empty data directory and the same TLS "
+                + "settings, and must not have found an existing cluster.";
+        var notReady = string.Join(", ", bootstrap.UnreadyMembers);
+        var waitingFor = notReady.Length > 0 ? $" Members that are not ready: {notReady}." : "";
+        return $"The cluster is being formed: {reason}{waitingFor}";
+    }
+
+    private string DescribeDuplicateCluster(BootstrapMachine bootstrap) =>
+        $"Cluster {bootstrap.Identity.Configuration?.ClusterId} has stopped, because it was bootstrapped beside the "
+        + $"existing cluster {bootstrap.DiscoveredClusterId}. Numbers that it issued may be duplicates. Move this "
+        + $"member's data directory away, and start the member with {BootstrapSetting} off so that it can join the "
+        + "existing cluster. See 'A second cluster was bootstrapped' in docs/OPERATIONS.md.";
+}

@@ -1,0 +1,167 @@
+namespace Ordo.Replication;
+
+/// <summary>The nondeterministic values that the life cycle needs. The simulator derives them from its seed.</summary>
+public sealed record MemberEnvironment(Func<Guid> NewGuid, Func<ulong> NextRandom, Func<DateTimeOffset> GetUtcNow);
+
+/// <summary>The settings that <see cref="MemberLifecycle"/> decides by.</summary>
+public sealed record LifecycleOptions
+{
+    /// <summary>The configured members, including this one. Only their IDs and addresses are used.</summary>
+    public required IReadOnlyList<MemberEntry> Members { get; init; }
+
+    public required ILogBackendFactory LogBackend { get; init; }
+
+    /// <summary>How long a starting member waits for the handshakes of its peers.</summary>
+    public required TimeSpan PeerHandshakeTimeout { get; init; }
+
+    /// <summary>Whether an empty data directory may take part in bootstrapping a cluster.</summary>
+    public bool AllowsBootstrap { get; init; }
+
+    /// <summary>The name of a cluster that a quorum of its members may bootstrap, or an empty string.</summary>
+    public string ClusterName { get; init; } = "";
+
+    /// <summary>How long an empty data directory listens for an existing cluster, or null if it does not.</summary>
+    public TimeSpan? DiscoveryPeriod { get; init; }
+
+    public bool SupportsPeerTls { get; init; }
+
+    /// <summary>
+    /// Whether a first admin is configured. The member is then not ready before it has applied a user.
+    /// </summary>
+    public bool HasFirstAdmin { get; init; }
+
+    /// <summary>The version of the program, which peers show in the cluster status.</summary>
+    public string ServerVersion { get; init; } = "";
+
+    /// <summary>The name of the data directory in messages.</summary>
+    public string DataDirectory { get; init; } = "data";
+
+    /// <summary>What precedes the name of a setting in messages.</summary>
+    public string SettingPrefix { get; init; } = "--";
+}
+
+/// <summary>The phases of a member's process, in the order in which they normally occur.</summary>
+public enum MemberPhase
+{
+    /// <summary><see cref="MemberLifecycle.Start"/> has not been called yet.</summary>
+    Created,
+
+    /// <summary>
+    /// The data directory is not, or no longer, part of a cluster. <see cref="BootstrapState"/> gives the reason. The
+    /// process answers handshakes and rejects requests.
+    /// </summary>
+    WaitingForCluster,
+
+    /// <summary>The host reads the snapshot and the log.</summary>
+    Recovering,
+
+    /// <summary>The disk is too full to record the new incarnation.</summary>
+    WaitingForDiskSpace,
+
+    /// <summary>The peers get a moment to report that this data directory was rolled back.</summary>
+    WaitingForPeers,
+
+    /// <summary>The host creates the member and the driver of its log backend.</summary>
+    Starting,
+
+    /// <summary>The only phase in which requests are accepted.</summary>
+    Running,
+
+    /// <summary>
+    /// The cluster no longer accepts the data directory. The host stops the member, but the process stays.
+    /// </summary>
+    Suspending,
+
+    /// <summary>The member hands over leadership and completes the requests that it has accepted.</summary>
+    Draining,
+
+    /// <summary>The member saves its state, because its log is not on its own disk.</summary>
+    SavingSnapshot,
+
+    /// <summary>The host fails the remaining requests and closes the storage.</summary>
+    Stopping,
+
+    Stopped,
+}
+
+/// <summary>What a member has completed of the work that a graceful shutdown asked for.</summary>
+public enum ShutdownProgress
+{
+    None,
+    Drained,
+    FinalSnapshotSaved,
+}
+
+/// <summary>An immutable view of a <see cref="MemberLifecycle"/>.</summary>
+/// <param name="Phase">The phase of the process.</param>
+/// <param name="BootstrapState">Whether the data directory belongs to a cluster.</param>
+/// <param name="Identity">The identity of the data directory.</param>
+/// <param name="Rejection">Why the member accepts no requests, or null if it does.</param>
+/// <param name="IsNewDirectory">Whether the directory belonged to no cluster when it was opened or reset.</param>
+/// <param name="HasFinishedStartup">
+/// Whether the member has accepted requests, or has found after opening its storage that it cannot take part.
+/// </param>
+public sealed record LifecycleStatus(
+    MemberPhase Phase,
+    BootstrapState BootstrapState,
+    DirectoryIdentity Identity,
+    string? Rejection,
+    bool IsNewDirectory,
+    bool HasFinishedStartup
+);
+
+/// <summary>Something that <see cref="MemberLifecycle"/> asks its host to do.</summary>
+public abstract record LifecycleEffect
+{
+    private LifecycleEffect() { }
+
+    /// <summary>Connect to the peers in a configuration, and close the connections of all other members.</summary>
+    /// <param name="Configuration">The configuration, or null to connect to the configured members.</param>
+    public sealed record ConnectToPeers(ClusterConfiguration? Configuration) : LifecycleEffect;
+
+    /// <summary>Dial all peers again, because this member's handshake has changed.</summary>
+    /// <param name="ClosesInboundConnections">Whether the connections that peers have dialed must end as well.</param>
+    public sealed record ReconnectToPeers(bool ClosesInboundConnections) : LifecycleEffect;
+
+    /// <summary>
+    /// Call <see cref="MemberDirectory.OpenStorage"/> and report the result. From now on, inputs for the member must be
+    /// queued. This effect is always answered with <see cref="MemberLifecycle.OnStorageClosed"/> in the end.
+    /// </summary>
+    public sealed record OpenStorage : LifecycleEffect;
+
+    /// <summary>Create the member, and call <see cref="MemberLifecycle.OnMemberStarted"/> once it runs.</summary>
+    public sealed record StartMember(DirectoryIdentity Identity) : LifecycleEffect;
+
+    /// <summary>Queue an input for the member. It is dropped while the storage is not open.</summary>
+    public sealed record PostInput(MemberInput Input) : LifecycleEffect;
+
+    /// <summary>Stop the member, answer every request that it has accepted, and close the storage.</summary>
+    public sealed record StopMember : LifecycleEffect;
+
+    /// <summary>Tell the operator what has happened.</summary>
+    public sealed record Notify(LifecycleEvent Event, string Message) : LifecycleEffect;
+
+    /// <summary>Report the failure because of which the process stops. It is reported at most once.</summary>
+    public sealed record ReportFailure(Exception Failure) : LifecycleEffect;
+}
+
+/// <summary>The events that an operator is told about. Each value is the event ID in the server's log.</summary>
+public enum LifecycleEvent
+{
+    None = 0,
+    DataLost = 10,
+    NotBootstrapped = 14,
+    ClusterCreated = 17,
+    RolledBack = 19,
+    Removed = 22,
+    Joined = 23,
+    Corrupt = 25,
+    Quarantined = 26,
+    BootstrapSkipped = 70,
+    DuplicateCluster = 71,
+}
+
+/// <summary>The result of a handshake, from the view of the member that received it.</summary>
+/// <param name="Rejection">Why the connection must be closed, or null if messages may flow on it.</param>
+/// <param name="IsStopping">Whether the rejection only says that this member is stopping.</param>
+public readonly record struct HandshakeResult(HandshakeRejection? Rejection, bool IsStopping = false);

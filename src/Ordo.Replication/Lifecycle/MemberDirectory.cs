@@ -1,0 +1,225 @@
+using Ordo.Primitives;
+using Ordo.Replication.Wire;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Replication;
+
+/// <summary>The data directory of a member. It is locked while open, and it holds the member's identity.</summary>
+public sealed class MemberDirectory : IDisposable
+{
+    private const string IdentityFileName = "member";
+
+    /// <summary>
+    /// A marker file that exists while <see cref="QuarantineAndReset"/> quarantines the directory's files.
+    /// </summary>
+    private const string ResetMarkerFileName = "resetting";
+
+    private readonly StorageLock _directoryLock;
+    private readonly MemberEnvironment _environment;
+
+    private MemberDirectory(
+        IDisk disk,
+        StorageLock storageLock,
+        DirectoryIdentity identity,
+        MemberEnvironment environment
+    )
+    {
+        _environment = environment;
+        Disk = disk;
+        _directoryLock = storageLock;
+        Identity = identity;
+    }
+
+    public IDisk Disk { get; }
+    public DirectoryIdentity Identity { get; private set; }
+
+    /// <summary>Locks and opens the directory of a member. A new directory gets a random ID.</summary>
+    /// <param name="disk">The directory.</param>
+    /// <param name="path">Its name, for messages.</param>
+    /// <param name="member">The member that the directory must belong to.</param>
+    /// <param name="environment">The source of IDs, random numbers and the time.</param>
+    /// <param name="settingPrefix">What precedes the name of a setting in messages.</param>
+    /// <exception cref="MemberInvariantException">The directory is incomplete or belongs to another member.</exception>
+    /// <exception cref="StorageException">Another process uses the directory.</exception>
+    public static MemberDirectory Open(
+        IDisk disk,
+        string path,
+        MemberId member,
+        MemberEnvironment environment,
+        string settingPrefix = "--"
+    )
+    {
+        // Loading checks the format version. A directory of another version must be rejected before anything is written.
+        _ = AtomicFile.TryLoad(disk, IdentityFileName);
+
+        var storageLock = StorageLock.Acquire(disk);
+        try
+        {
+            FinishInterruptedReset(disk, environment);
+            var identity = LoadAndValidateIdentity(disk, path);
+            if (identity is null)
+            {
+                identity = new DirectoryIdentity(member, environment.NewGuid(), Configuration: null);
+                SaveIdentity(disk, identity);
+            }
+            else if (identity.Member != member)
+            {
+                throw new MemberInvariantException(
+                    $"{path} is the directory of member {identity.Member}, not of member {member}. "
+                        + $"Start it with {settingPrefix}member {identity.Member}, or give another {settingPrefix}data."
+                );
+            }
+
+            return new MemberDirectory(disk, storageLock, identity, environment);
+        }
+        catch
+        {
+            storageLock.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Opens the log and the snapshots.</summary>
+    /// <param name="options">The options of the log.</param>
+    /// <param name="modules">The modules of the state, or null for those of this build.</param>
+    /// <exception cref="MemberInvariantException">
+    /// The log is gone. Without it, the member could vote a second time in a term or forget acknowledged entries.
+    /// </exception>
+    public MemberStorage OpenStorage(WalOptions options, ModuleSet? modules = null)
+    {
+        if (Identity.HasEverStarted && !WriteAheadLog.Exists(Disk))
+        {
+            throw new MemberInvariantException(
+                $"Member {Identity.Member} has started over this directory before, but its log is gone. "
+                    + "Put the files back. Without them, the member must not vote."
+            );
+        }
+
+        if (!Identity.HasEverStarted && WriteAheadLog.Exists(Disk))
+        {
+            // The log belongs to an earlier identity, whose quarantine was interrupted.
+            QuarantineFiles(Disk, NewQuarantineFolderName(_environment));
+        }
+
+        return MemberStorage.Open(
+            Disk,
+            new StorageIdentity(Identity.Configuration!.ClusterId, Identity.Member),
+            options,
+            (uint)_environment.NextRandom(),
+            IncarnationRecord.GetBaseIncarnation(Identity.MemberIdWithGeneration),
+            modules
+        );
+    }
+
+    /// <summary>
+    /// Moves all files into a quarantine folder, and gives the directory a new identity without a cluster.
+    /// </summary>
+    /// <returns>The name of that folder.</returns>
+    public string QuarantineAndReset()
+    {
+        var folder = NewQuarantineFolderName(_environment);
+        Disk.CreateFile(ResetMarkerFileName).Dispose();
+        Disk.FlushDirectory();
+
+        // The identity goes first. Otherwise a crash could leave it with part of its log, which might look complete.
+        Disk.QuarantineFile(IdentityFileName, folder);
+        Disk.FlushDirectory();
+        QuarantineFiles(Disk, folder);
+        Disk.DeleteFile(ResetMarkerFileName);
+        UpdateIdentity(new DirectoryIdentity(Identity.Member, _environment.NewGuid(), Configuration: null));
+        return folder;
+    }
+
+    public void UpdateIdentity(DirectoryIdentity identity)
+    {
+        SaveIdentity(Disk, identity);
+        Identity = identity;
+    }
+
+    public void Dispose() => _directoryLock.Dispose();
+
+    internal static string NewQuarantineFolderName(MemberEnvironment environment) =>
+        $"quarantine-{environment.GetUtcNow():yyyyMMdd'T'HHmmss}";
+
+    private static void QuarantineFiles(IDisk disk, string folder)
+    {
+        foreach (
+            var name in disk.ListFiles()
+                .Where(name => name is not (StorageLock.FileName or IdentityFileName or ResetMarkerFileName))
+        )
+        {
+            disk.QuarantineFile(name, folder);
+        }
+
+        disk.FlushDirectory();
+    }
+
+    /// <summary>
+    /// Completes an interrupted <see cref="QuarantineAndReset"/>, or forgets one that had not moved anything.
+    /// </summary>
+    private static void FinishInterruptedReset(IDisk disk, MemberEnvironment environment)
+    {
+        var names = disk.ListFiles();
+        if (!names.Contains(ResetMarkerFileName))
+        {
+            return;
+        }
+
+        if (!names.Contains(IdentityFileName))
+        {
+            QuarantineFiles(disk, NewQuarantineFolderName(environment));
+        }
+
+        disk.DeleteFile(ResetMarkerFileName);
+        disk.FlushDirectory();
+    }
+
+    /// <summary>Returns the identity, or null for a new directory.</summary>
+    /// <exception cref="MemberInvariantException">
+    /// The directory is incomplete. Treating it as new would let a bootstrap issue its numbers again.
+    /// </exception>
+    public static DirectoryIdentity? LoadAndValidateIdentity(IDisk disk, string path)
+    {
+        var names = disk.ListFiles();
+        if (names.Contains(PendingRestore.MarkerFileName))
+        {
+            throw new MemberInvariantException(PendingRestore.FormatUnfinishedRestoreError(path));
+        }
+
+        var identity = LoadIdentity(disk);
+        if (
+            identity is null
+            && (WriteAheadLog.Exists(disk) || names.Any(name => name.EndsWith(".snap", StringComparison.Ordinal)))
+        )
+        {
+            throw new MemberInvariantException(
+                $"{path} contains a log or a snapshot, but the file '{IdentityFileName}' is missing. "
+                    + "Put the file back. If it is lost, move the directory away, and then "
+                    + "replace this member or restore a backup."
+            );
+        }
+
+        return identity;
+    }
+
+    public static DirectoryIdentity? LoadIdentity(IDisk disk)
+    {
+        if (AtomicFile.TryLoad(disk, IdentityFileName) is not { } bytes)
+        {
+            return null;
+        }
+
+        return ClusterConfigurationCodec.TryReadDirectoryIdentity(bytes)
+            ?? throw new MemberInvariantException(
+                $"The file '{IdentityFileName}' is whole, but makes no sense to this version of Ordo."
+            );
+    }
+
+    public static void SaveIdentity(IDisk disk, DirectoryIdentity identity)
+    {
+        var writer = new ByteWriter();
+        ClusterConfigurationCodec.WriteDirectoryIdentity(writer, identity);
+        AtomicFile.Save(disk, IdentityFileName, writer.WrittenSpan);
+    }
+}

@@ -1,0 +1,111 @@
+using Ordo.Raft;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>What a running member has reached, for code that runs outside its event loop.</summary>
+/// <remarks>
+/// The event loop is the only writer while the member runs. It takes no lock here, because handshakes write to the disk
+/// while they hold the life cycle's lock. Each value can be read from any thread.
+/// </remarks>
+public sealed class MemberProgress
+{
+    private volatile MemberMetadata? _metadata;
+    private ulong _flushedRecordNumber;
+    private volatile int _clusterFeatureLevel;
+    private volatile IReadOnlyList<AccessUser> _users = [];
+    private volatile bool _hasAppliedUser;
+    private volatile bool _hasRecoveredUsers;
+    private volatile bool _isLogAvailable;
+    private volatile bool _isLogEmpty;
+    private LogIndex _lastUserChangeIndex;
+
+    /// <summary>What the member remembers of its peers, or null until it has read its log.</summary>
+    public MemberMetadata? Metadata => _metadata;
+
+    /// <summary>The last log record that the member has flushed, or 0 until it has read its log.</summary>
+    public ulong FlushedRecordNumber => Volatile.Read(ref _flushedRecordNumber);
+
+    public int ClusterFeatureLevel => _clusterFeatureLevel;
+
+    /// <summary>The users as far as they are applied. The list is empty if the cluster has none.</summary>
+    public IReadOnlyList<AccessUser> Users => _users;
+
+    /// <summary>Whether <see cref="Users"/> has ever contained a user in this process.</summary>
+    public bool HasAppliedUser => _hasAppliedUser;
+
+    /// <summary>Whether <see cref="Users"/> contains every change that the member found in its own log.</summary>
+    public bool HasRecoveredUsers => _hasRecoveredUsers;
+
+    /// <inheritdoc cref="LogBackendHealth.IsAvailable"/>
+    public bool IsLogAvailable => _isLogAvailable;
+
+    /// <summary>Whether the member runs and its log has never had an entry.</summary>
+    public bool IsLogEmpty => _isLogEmpty;
+
+    /// <summary>
+    /// The backend's health after the last step. Outside the event loop, its fields may be of two steps.
+    /// </summary>
+    public LogBackendHealth BackendHealth { get; private set; }
+
+    /// <summary>Records the state after <see cref="Member.Step"/>.</summary>
+    /// <remarks>
+    /// Call it before the step's messages are sent. A message can reveal a flushed record. If the peer then mentioned
+    /// that record in a handshake before it is recorded here, the directory would appear to be rolled back.
+    /// </remarks>
+    public void OnStepBegun(Member member)
+    {
+        _metadata = member.Metadata;
+        Volatile.Write(ref _flushedRecordNumber, member.FlushedRecordNumber);
+    }
+
+    /// <summary>Records the state after <see cref="Member.EndStep"/>.</summary>
+    /// <remarks>
+    /// Call it before callers are answered, so that a front end never sees users older than a response.
+    /// </remarks>
+    public void OnStepEnded(Member member)
+    {
+        var lastIndex = member.LogBackend.Status.LastIndex;
+        BackendHealth = member.LogBackend.Health;
+        _isLogAvailable = BackendHealth.IsAvailable;
+        _isLogEmpty = lastIndex.Value == 0;
+        _clusterFeatureLevel = member.State.ClusterFeatureLevel;
+        _users = member.State.AccessControl.Users;
+        _hasAppliedUser |= _users.Count > 0;
+
+        // The log can have become shorter, if a leader has replaced the entry.
+        _hasRecoveredUsers |= member.AppliedIndex >= LogIndex.Min(_lastUserChangeIndex, lastIndex);
+    }
+
+    internal void OnStorageRecovered(RecoveredState recovered)
+    {
+        _lastUserChangeIndex = FindLastUserChangeIndex(recovered.RaftState.Entries.Span);
+        Volatile.Write(ref _flushedRecordNumber, recovered.IncarnationRecord.RecordNumber);
+        _metadata = recovered.Metadata;
+    }
+
+    internal void OnMemberStopped()
+    {
+        _isLogAvailable = false;
+        _isLogEmpty = false;
+    }
+
+    internal void OnDirectoryReset()
+    {
+        _metadata = null;
+        Volatile.Write(ref _flushedRecordNumber, 0);
+    }
+
+    private static LogIndex FindLastUserChangeIndex(ReadOnlySpan<RaftEntry> entries)
+    {
+        for (var i = entries.Length - 1; i >= 0; i--)
+        {
+            if (entries[i].Kind == EntryKind.Command && CommandCodec.ChangesUsers(entries[i].Command.Span))
+            {
+                return entries[i].Index;
+            }
+        }
+
+        return default;
+    }
+}

@@ -1,0 +1,130 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Replication;
+
+/// <summary>A restore that is writing the data directory of the first member of a new cluster.</summary>
+/// <remarks>
+/// A marker file is the first thing that is written and the last that is removed. While it exists, no member starts in
+/// the directory, so an interrupted restore cannot be mistaken for an empty directory and bootstrapped.
+/// </remarks>
+public sealed class PendingRestore : IDisposable
+{
+    public const string MarkerFileName = "restoring";
+
+    private readonly IDisk _disk;
+    private readonly StorageLock _directoryLock;
+    private readonly MemberEnvironment _environment;
+    private bool _canCancel;
+
+    private PendingRestore(IDisk disk, StorageLock storageLock, MemberEnvironment environment)
+    {
+        _disk = disk;
+        _directoryLock = storageLock;
+        _environment = environment;
+    }
+
+    /// <summary>The message for a directory that still contains the marker file.</summary>
+    public static string FormatUnfinishedRestoreError(string path) =>
+        $"A restore into {path} did not finish. Run the same 'ordo restore' or 'ordo cluster recover' command again. "
+        + "Do not bootstrap a new cluster instead, because it would issue the same numbers again.";
+
+    /// <summary>Locks and marks a directory that is empty or contains an interrupted restore.</summary>
+    /// <param name="disk">The directory.</param>
+    /// <param name="path">Its name, for messages.</param>
+    /// <param name="environment">The source of random numbers and the time.</param>
+    /// <exception cref="MemberInvariantException">The directory contains something else.</exception>
+    /// <exception cref="StorageException">Another process uses the directory.</exception>
+    public static PendingRestore Begin(IDisk disk, string path, MemberEnvironment environment)
+    {
+        var restore = new PendingRestore(disk, StorageLock.Acquire(disk), environment);
+        try
+        {
+            restore.CreateMarker(path);
+            return restore;
+        }
+        catch
+        {
+            restore.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Writes the member's files. Those of an interrupted restore are quarantined first.</summary>
+    /// <param name="firstMember">The first member. The others join it as replaced members do.</param>
+    /// <param name="configuration">The result of <see cref="ClusterRestore.ResetStateAndCreateConfiguration"/>.</param>
+    /// <param name="state">The state that was passed to it.</param>
+    /// <param name="predecessor">The ID of the cluster that the state comes from, or an empty ID.</param>
+    /// <param name="walOptions">The options of the log, or null for the defaults.</param>
+    public void WriteMemberFiles(
+        MemberId firstMember,
+        ClusterConfiguration configuration,
+        OrdoState state,
+        Guid predecessor = default,
+        WalOptions? walOptions = null
+    )
+    {
+        _canCancel = false;
+        var folder = MemberDirectory.NewQuarantineFolderName(_environment);
+        foreach (var name in _disk.ListFiles().Where(name => name is not (StorageLock.FileName or MarkerFileName)))
+        {
+            _disk.QuarantineFile(name, folder);
+        }
+
+        _disk.FlushDirectory();
+        var random = (uint)_environment.NextRandom();
+        MemberDirectory.SaveIdentity(
+            _disk,
+            ClusterRestore.WriteDataDirectory(
+                _disk,
+                firstMember,
+                configuration,
+                state,
+                walOptions ?? new WalOptions(),
+                random,
+                predecessor
+            )
+        );
+    }
+
+    /// <summary>Removes the marker, so that the member may start. Everything else must be durable by now.</summary>
+    public void Complete()
+    {
+        _disk.DeleteFile(MarkerFileName);
+        _disk.FlushDirectory();
+    }
+
+    /// <summary>Makes the directory empty again, unless this or an earlier restore may have written to it.</summary>
+    /// <returns>Whether the directory is empty now.</returns>
+    public bool TryCancel()
+    {
+        if (_canCancel)
+        {
+            _disk.DeleteFile(MarkerFileName);
+            _disk.DeleteFile(StorageLock.FileName);
+            _disk.FlushDirectory();
+        }
+
+        return _canCancel;
+    }
+
+    public void Dispose() => _directoryLock.Dispose();
+
+    private void CreateMarker(string path)
+    {
+        var names = _disk.ListFiles();
+        if (!names.Contains(MarkerFileName))
+        {
+            if (names.Any(name => name != StorageLock.FileName))
+            {
+                throw new MemberInvariantException($"{path} is in use. Restore into an empty directory.");
+            }
+
+            _disk.CreateFile(MarkerFileName).Dispose();
+            _canCancel = true;
+        }
+
+        _disk.FlushDirectory();
+    }
+}

@@ -1,0 +1,58 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication;
+
+/// <summary>Decides whether a member is ready. Every health check asks through this type.</summary>
+/// <remarks>
+/// A member is ready if it is running, a read barrier passes in time, its log backend accepts commands, and a
+/// configured first admin exists. The probe is submitted as a linearizable read. The barrier therefore detects a lost
+/// quorum even on an idle member, and the other conditions are evaluated at the moment at which the barrier passes.
+/// </remarks>
+/// <param name="lifecycle">The life cycle of the member.</param>
+/// <param name="getTime">Reads the member's monotonic clock.</param>
+/// <param name="timeout">How long the barrier may take.</param>
+/// <param name="onCompleted">Receives the result, exactly once.</param>
+public sealed class ReadinessProbe(
+    MemberLifecycle lifecycle,
+    Func<Instant> getTime,
+    TimeSpan timeout,
+    Action<Readiness> onCompleted
+) : IStateReadCallback
+{
+    public const string NoFirstAdminMessage =
+        "The first admin of this cluster has not been created yet. Retry in a moment.";
+
+    private readonly Instant _deadline = getTime() + timeout;
+
+    /// <summary>The request to submit to the member.</summary>
+    public ReadInput CreateInput() => new(this, IsLocal: false, _deadline);
+
+    public void OnReadReady(IStateView state)
+    {
+        var lacksFirstAdmin = lifecycle.Options.HasFirstAdmin && !lifecycle.Progress.HasAppliedUser;
+        var reason = lifecycle.Status.Rejection
+            ?? lifecycle.Progress.BackendHealth.CommandRejection
+            ?? (lacksFirstAdmin ? NoFirstAdminMessage : null);
+        onCompleted(new Readiness(reason));
+    }
+
+    public void OnFailed(in Failure failure)
+    {
+        if (getTime() < _deadline)
+        {
+            onCompleted(new Readiness(failure.Reason));
+            return;
+        }
+
+        // A backend that rejects commands knows why, which says more than the timeout.
+        var reason = lifecycle.Progress.BackendHealth.CommandRejection
+            ?? lifecycle.Options.LogBackend.DescribeBarrierTimeout(timeout);
+        onCompleted(new Readiness(reason, HasTimedOut: true));
+    }
+}
+
+/// <summary>The result of a <see cref="ReadinessProbe"/>.</summary>
+/// <param name="NotReadyReason">Why the member is not ready, or null if it is.</param>
+/// <param name="HasTimedOut">Whether the read barrier did not pass in time.</param>
+public readonly record struct Readiness(string? NotReadyReason, bool HasTimedOut = false);

@@ -1,0 +1,192 @@
+using Google.Protobuf;
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication.Wire.Protobuf;
+using Ordo.StateMachine;
+
+namespace Ordo.Replication.Wire;
+
+/// <summary>Converts between the messages in <c>peer.proto</c> and the records that the member uses.</summary>
+/// <remarks>
+/// Protobuf checks only the syntax, and a peer may be hostile. Each conversion from a message therefore checks every
+/// value that has a range, and returns null if one is invalid.
+/// </remarks>
+internal static class ProtobufMapper
+{
+    private const int GuidBytes = 16;
+
+    public static void Write(ByteWriter writer, IMessage message) =>
+        message.WriteTo(writer.AppendSpan(message.CalculateSize()));
+
+    /// <summary>Parses a message. Returns null if the bytes are not valid protobuf. Unknown fields are ignored.</summary>
+    public static T? TryParse<T>(MessageParser<T> parser, ReadOnlySpan<byte> bytes)
+        where T : class, IMessage<T>
+    {
+        try
+        {
+            return parser.WithDiscardUnknownFields(true).ParseFrom(bytes);
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            return null;
+        }
+    }
+
+    public static HandshakeMessage ToMessage(Handshake handshake)
+    {
+        var configuration = new ByteWriter();
+        ClusterConfigurationCodec.Write(configuration, handshake.SenderConfiguration);
+        return new HandshakeMessage
+        {
+            From = (uint)handshake.From.Value,
+            FromGeneration = (uint)handshake.From.Generation,
+            To = (uint)handshake.To.Value,
+            DirectoryId = ToBytes(handshake.DirectoryId),
+            Configuration = ByteString.CopyFrom(configuration.WrittenSpan),
+            LastSeenReceiverIncarnation = handshake.LastSeenReceiverIncarnation is { } seen ? ToMessage(seen) : null,
+            IsRolledBack = handshake.IsSenderRolledBack,
+            IsDirectoryCorrupt = handshake.IsSenderDirectoryCorrupt,
+            MaxFeatureLevel = (uint)handshake.MaxFeatureLevel,
+            PeerAddress = handshake.PeerAddress,
+            ApiAddress = handshake.ApiAddress,
+            SupportsTls = handshake.SenderSupportsTls,
+            ServerVersion = handshake.ServerVersion,
+            ClusterCreatedAtUnixMs = handshake.ClusterOrigin.CreatedAtUnixMs,
+            ClusterWasBootstrapped = handshake.ClusterOrigin.WasCreatedByBootstrap,
+            RestoredFromClusterId = ToBytes(handshake.ClusterOrigin.RestoredFromClusterId),
+            DiscoveredClusterId = ToBytes(handshake.DiscoveredClusterId),
+            IsDiscoveringCluster = handshake.IsDiscoveringCluster,
+            HasLeader = handshake.HasLeader,
+            IsLogEmpty = handshake.IsLogEmpty,
+            ClusterNameHash = ToBytes(handshake.ClusterNameHash),
+            MayBootstrap = handshake.MayBootstrap,
+        };
+    }
+
+    public static Handshake? ToHandshake(HandshakeMessage? message)
+    {
+        if (
+            message
+            is not {
+                From: <= MemberId.MaxValue,
+                FromGeneration: <= IncarnationRecord.MaxGeneration,
+                To: <= MemberId.MaxValue,
+                MaxFeatureLevel: <= byte.MaxValue,
+                DirectoryId.Length: GuidBytes,
+                RestoredFromClusterId.Length: GuidBytes,
+                DiscoveredClusterId.Length: GuidBytes,
+                ClusterNameHash.Length: GuidBytes,
+            }
+        )
+        {
+            return null;
+        }
+
+        var reader = new ByteReader(message.Configuration.Span);
+        var configuration = ClusterConfigurationCodec.Read(ref reader);
+        if (!reader.IsFullyConsumed)
+        {
+            return null;
+        }
+
+        return new Handshake(
+            new MemberId((int)message.From, (int)message.FromGeneration),
+            new MemberId((int)message.To),
+            ToGuid(message.DirectoryId),
+            configuration
+        )
+        {
+            LastSeenReceiverIncarnation = message.LastSeenReceiverIncarnation is { } seen ? ToRecord(seen) : null,
+            IsSenderRolledBack = message.IsRolledBack,
+            IsSenderDirectoryCorrupt = message.IsDirectoryCorrupt,
+            MaxFeatureLevel = (int)message.MaxFeatureLevel,
+            PeerAddress = message.PeerAddress,
+            ApiAddress = message.ApiAddress,
+            SenderSupportsTls = message.SupportsTls,
+            ServerVersion = message.ServerVersion,
+            ClusterOrigin = new ClusterOrigin(
+                message.ClusterCreatedAtUnixMs,
+                message.ClusterWasBootstrapped,
+                ToGuid(message.RestoredFromClusterId)
+            ),
+            DiscoveredClusterId = ToGuid(message.DiscoveredClusterId),
+            IsDiscoveringCluster = message.IsDiscoveringCluster,
+            HasLeader = message.HasLeader,
+            IsLogEmpty = message.IsLogEmpty,
+            ClusterNameHash = ToGuid(message.ClusterNameHash),
+            MayBootstrap = message.MayBootstrap,
+        };
+    }
+
+    public static StatusMessage ToMessage(MemberStatus status) =>
+        new()
+        {
+            Role = (StatusMessage.Types.Role)status.Role,
+            AppliedIndex = status.AppliedIndex.Value,
+            ClusterTimeMs = status.ClusterTimeReport.ClusterTimeMs,
+            IsClusterTimeConfirmed = status.ClusterTimeReport.IsConfirmedByLeader,
+            LastFlushedRecord = ToMessage(status.LastFlushedRecord),
+            ContentHash = status.StateHash.ContentHash,
+            ResultChainHash = status.StateHash.ResultChainHash,
+            MaxTopicBytes = status.QuotaCapacity.MaxTotalTopicBytes,
+            MaxOtherStateBytes = status.QuotaCapacity.MaxNonTopicStateBytes,
+        };
+
+    public static MemberStatus? ToStatus(StatusMessage? message)
+    {
+        if (message is not { AppliedIndex: >= 0, LastFlushedRecord: not null } || !Enum.IsDefined(message.Role))
+        {
+            return null;
+        }
+
+        var quotaCapacity = new Quotas(message.MaxTopicBytes, message.MaxOtherStateBytes);
+        if (!quotaCapacity.IsValid)
+        {
+            return null;
+        }
+
+        return new MemberStatus(
+            (ConsensusRole)message.Role,
+            new LogIndex(message.AppliedIndex),
+            new ClusterTimeReport(message.ClusterTimeMs, message.IsClusterTimeConfirmed),
+            ToRecord(message.LastFlushedRecord),
+            new StateHash(message.ContentHash, message.ResultChainHash),
+            quotaCapacity
+        );
+    }
+
+    public static ForwardRejectedMessage ToMessage(ForwardRejected rejection) =>
+        new()
+        {
+            Incarnation = rejection.Incarnation,
+            ExpectedCommandNumber = rejection.ExpectedCommandNumber,
+            HasMissingCommands = rejection.HasMissingCommands,
+            Reason = rejection.Reason ?? "",
+        };
+
+    public static ForwardRejected? ToForwardRejected(ForwardRejectedMessage? message)
+    {
+        if (message is null)
+        {
+            return null;
+        }
+
+        var reason = message.Reason.Length > 0 ? message.Reason : null;
+        return new ForwardRejected(
+            message.Incarnation,
+            message.ExpectedCommandNumber,
+            message.HasMissingCommands,
+            reason
+        );
+    }
+
+    private static IncarnationMessage ToMessage(IncarnationRecord record) =>
+        new() { Incarnation = record.Incarnation, RecordNumber = record.RecordNumber };
+
+    private static IncarnationRecord ToRecord(IncarnationMessage message) =>
+        new(message.Incarnation, message.RecordNumber);
+
+    private static ByteString ToBytes(Guid id) => ByteString.CopyFrom(id.ToByteArray(bigEndian: true));
+
+    private static Guid ToGuid(ByteString bytes) => new(bytes.Span, bigEndian: true);
+}

@@ -1,0 +1,34 @@
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Access;
+
+/// <summary>Requires that <see cref="Caller.AdmitAsync"/> admits the caller of an endpoint.</summary>
+/// <remarks>
+/// Operations make the same check themselves. Making it before the body is read keeps a client without permission from
+/// filling the member's buffers. The permission applies to the route parameter <c>{name}</c>, or to all names if the
+/// route has no such parameter.
+/// </remarks>
+/// <param name="isLocalRead">Returns whether a request can be answered without a quorum.</param>
+internal sealed class AdmissionRequirement(Permission permission, Func<HttpContext, bool> isLocalRead)
+    : AuthorizationHandler<AdmissionRequirement, HttpContext>,
+        IAuthorizationRequirement
+{
+    protected override async Task HandleRequirementAsync(
+        AuthorizationHandlerContext context,
+        AdmissionRequirement requirement,
+        HttpContext resource
+    )
+    {
+        var name = resource.Request.RouteValues["name"] as string ?? "";
+        if (await resource.GetCaller().AdmitAsync(permission, name, isLocalRead(resource)) is { } denial)
+        {
+            // The framework drops the reasons of a failure if the user is not authenticated, so a feature carries it.
+            resource.Features.Set(denial);
+            return;
+        }
+
+        context.Succeed(this);
+    }
+}

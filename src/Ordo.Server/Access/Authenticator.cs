@@ -1,0 +1,96 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using Ordo.Replication;
+using Ordo.Server.Operations;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Access;
+
+/// <summary>Provides the users of one member to the <see cref="Caller"/>s of all its front ends.</summary>
+/// <param name="firstAdminToken">The token of the first admin of a new cluster, or empty.</param>
+/// <param name="deadline">How long a request may wait until the users are known.</param>
+internal sealed class Authenticator(
+    MemberHost host,
+    string firstAdminToken,
+    TimeSpan deadline,
+    AuthenticationThrottle throttle
+)
+{
+    private readonly IReadOnlyList<AccessUser> _usersBeforeFirstAdminCreated =
+        firstAdminToken.Length == 0 ? [] : [CreateFirstAdmin(firstAdminToken)];
+
+    /// <summary>Whether a quorum has confirmed this member's state since the process started.</summary>
+    private volatile bool _hasCaughtUp;
+
+    /// <summary>The users that this member has applied. Empty means that every client may do everything.</summary>
+    /// <remarks>
+    /// Until the first admin is created, the configured token is accepted, so that an operator can see the status
+    /// of a cluster that has no quorum yet. It has no valid principal and cannot send commands.
+    /// </remarks>
+    public IReadOnlyList<AccessUser> Users =>
+        host.Users is { Count: > 0 } users ? users : _usersBeforeFirstAdminCreated;
+
+    public static AccessUser CreateFirstAdmin(string token) =>
+        new("admin", HashToken(token), [new AccessRule(Permission.Admin, "")]);
+
+    public static byte[] HashToken(string token) => SHA256.HashData(Encoding.UTF8.GetBytes(token));
+
+    /// <summary>Counts a failed authentication. Returns false if the address has exceeded its limit.</summary>
+    public bool TryCountFailure(IPAddress? address) => throttle.TryCountFailureWithinLimit(address);
+
+    /// <summary>Waits until this member has applied everything that was acknowledged before the call.</summary>
+    /// <returns>Null on success, or the error if no quorum confirmed it in time.</returns>
+    public async Task<OperationError?> CatchUpAsync(TimeSpan timeout)
+    {
+        var outcome = await host.ReadAsync(_ => true, local: false, timeout);
+        if (outcome.Failure is { } failure)
+        {
+            return OperationError.From(failure);
+        }
+
+        _hasCaughtUp = true;
+        return null;
+    }
+
+    /// <summary>Catches up if a quorum answers within an election timeout, and otherwise gives up silently.</summary>
+    public Task TryCatchUpAsync() => CatchUpAsync(host.ElectionTimeoutMax);
+
+    /// <summary>Waits until a member that has just started knows the users. Returns the error if it cannot.</summary>
+    /// <param name="isLocalRead">Whether the request reads only this member's own view, which needs no quorum.</param>
+    public async ValueTask<OperationError?> WaitUntilUsersAreKnownAsync(bool isLocalRead)
+    {
+        if (!await CompletesBeforeDeadlineAsync(host.UsersRecoveredTask))
+        {
+            return OperationError.Unavailable("This member has not recovered its users yet. Retry in a moment.");
+        }
+
+        if (host.FirstAdminCreatedTask.IsCompleted && (_hasCaughtUp || !host.MayHaveUsers))
+        {
+            return null;
+        }
+
+        if (isLocalRead)
+        {
+            // An operator needs the status most when there is no quorum, so the recovered users have to do then.
+            await TryCatchUpAsync();
+            return null;
+        }
+
+        if (await CatchUpAsync(deadline) is { } unavailable)
+        {
+            return unavailable;
+        }
+
+        return await CompletesBeforeDeadlineAsync(host.FirstAdminCreatedTask)
+            ? null
+            : OperationError.Unavailable(ReadinessProbe.NoFirstAdminMessage);
+    }
+
+    private async ValueTask<bool> CompletesBeforeDeadlineAsync(Task task)
+    {
+        await task.WaitAsync(deadline).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return task.IsCompleted;
+    }
+}

@@ -1,0 +1,43 @@
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Policy;
+using Microsoft.AspNetCore.Http;
+using Ordo.Client;
+using Ordo.Server.Http;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Access;
+
+/// <summary>Answers a request that authorization has denied, with problem details or with a gRPC status.</summary>
+internal sealed class DenialResultHandler : IAuthorizationMiddlewareResultHandler
+{
+    private const string GrpcContentType = "application/grpc";
+
+    public static OperationError UndeclaredEndpointError { get; } =
+        new(OrdoErrorCode.Forbidden, "This endpoint declares no permission, so no client may call it.");
+
+    public Task HandleAsync(
+        RequestDelegate next,
+        HttpContext context,
+        AuthorizationPolicy policy,
+        PolicyAuthorizationResult authorizeResult
+    ) =>
+        authorizeResult.Succeeded
+            ? next(context)
+            : WriteAsync(context, context.Features.Get<OperationError>() ?? UndeclaredEndpointError);
+
+    public static Task WriteAsync(HttpContext context, OperationError denial)
+    {
+        var response = context.Response;
+        if (context.Request.ContentType?.StartsWith(GrpcContentType, StringComparison.Ordinal) != true)
+        {
+            response.WriteProblem(denial);
+            return Task.CompletedTask;
+        }
+
+        response.ContentType = GrpcContentType; // A gRPC response that consists of headers only.
+        response.Headers.GrpcStatus = $"{(int)denial.Definition.GrpcStatus}";
+        response.Headers.GrpcMessage = Uri.EscapeDataString(denial.Message);
+        response.Headers[ErrorTable.CodeTrailer] = denial.Definition.WireCode;
+        return Task.CompletedTask;
+    }
+}

@@ -1,0 +1,56 @@
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Authorization.Policy;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Access;
+
+/// <summary>Sets up authentication and authorization, and lets endpoints declare what they require.</summary>
+internal static class EndpointAuthorization
+{
+    public static void AddServices(IServiceCollection services)
+    {
+        // AddAuthentication would also add data protection, which writes key files that a member has no use for.
+        services.AddAuthenticationCore(authentication =>
+        {
+            authentication.AddScheme<CallerAuthenticationHandler>(
+                CallerAuthenticationHandler.SchemeName,
+                displayName: null
+            );
+            authentication.DefaultScheme = CallerAuthenticationHandler.SchemeName;
+        });
+        services.AddTransient<CallerAuthenticationHandler>();
+
+        // The fallback policy denies every endpoint that declares nothing. It also sees the requests that match no
+        // route, which pass so that they can be answered with status 404 or 405.
+        var fallback = new AuthorizationPolicyBuilder()
+            .RequireAssertion(context => ((HttpContext)context.Resource!).GetEndpoint() is not RouteEndpoint)
+            .Build();
+        services.AddAuthorizationBuilder().SetFallbackPolicy(fallback);
+        services.AddSingleton<IAuthorizationMiddlewareResultHandler, DenialResultHandler>();
+
+        // By default, the evaluator and the services behind it are created for each request. None of them has state.
+        services.AddSingleton<IPolicyEvaluator, PolicyEvaluator>();
+    }
+
+    /// <inheritdoc cref="AdmissionRequirement"/>
+    public static TBuilder RequirePermission<TBuilder>(
+        this TBuilder endpoint,
+        Permission permission,
+        Func<HttpContext, bool> isLocalRead
+    )
+        where TBuilder : IEndpointConventionBuilder =>
+        endpoint.RequireAuthorization(
+            new AuthorizationPolicy([new AdmissionRequirement(permission, isLocalRead)], authenticationSchemes: [])
+        );
+
+    /// <summary>
+    /// Admits every user to an endpoint that shows only this member's own view, even without a quorum.
+    /// </summary>
+    public static TBuilder RequireAnyUser<TBuilder>(this TBuilder endpoint)
+        where TBuilder : IEndpointConventionBuilder =>
+        endpoint.RequirePermission(Permission.None, isLocalRead: _ => true);
+}

@@ -1,0 +1,536 @@
+using Grpc.Core;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>
+/// Performs the I/O of the etcd backend. It stores batches, follows the log and confirms read barriers.
+/// </summary>
+/// <remarks>docs/FORMATS.md describes the keys below the prefix.</remarks>
+internal sealed class EtcdDriver : ILogBackendDriver
+{
+    private const int MaxBatchesPerAppend = 16;
+    private const string EtcdStorageQuotaExceededMessage =
+        "etcd has used up its storage quota (--quota-backend-bytes) and raised the NOSPACE alarm. Free space with "
+        + "'etcdctl compact', 'defrag' and 'alarm disarm', and enable --auto-compaction-retention=5m.";
+
+    internal static readonly TimeSpan MaintenanceInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan WatchRetryDelay = TimeSpan.FromMilliseconds(100);
+
+    private readonly EtcdBackendOptions _options;
+    private readonly LogBackendContext _context;
+    private readonly SynchronizedEtcdSequencer _sequencer;
+    private readonly EtcdConnection _connection;
+    private readonly PrefixedEtcdStore _keyStore;
+    private readonly EtcdMemberEnrollment _enrollment;
+    private readonly EtcdMemberPresence _presence;
+    private readonly EtcdSnapshotTransfer _snapshotTransfer;
+    private readonly EtcdLogTrimmer _logTrimmer;
+    private readonly CancellationTokenSource _stopSource = new();
+    private readonly SemaphoreSlim _pendingReadSignal = new(0);
+    private readonly Timer _lingerTimer;
+    private readonly Task _backgroundLoopsTask;
+    private readonly EtcdHealthTracker _health;
+
+    /// <summary>Completes when etcd is known to continue the history that the member has seen.</summary>
+    private readonly TaskCompletionSource _etcdHistoryVerifiedSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+
+    /// <summary>Is complete while the member follows the log, and incomplete while it waits for a snapshot.</summary>
+    private volatile TaskCompletionSource _logCaughtUpSignal = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private bool _hasFailed;
+    private Task _serveSnapshotsAndTrimTask = Task.CompletedTask;
+    private Task _saveLastBatchTask = Task.CompletedTask;
+
+    public EtcdDriver(EtcdBackendOptions options, LogBackendContext context)
+    {
+        (_options, _context) = (options, context);
+        _sequencer = new SynchronizedEtcdSequencer(
+            new EtcdSequencer(context.LocalHandshake.From, context.RecoveredState),
+            context.PostInput
+        );
+        _health = new EtcdHealthTracker(context);
+        _connection = new EtcdConnection(options, _health, context.Logger, _stopSource.Token);
+        _keyStore = new PrefixedEtcdStore(_connection, options.KeyPrefix);
+        _enrollment = new EtcdMemberEnrollment(_keyStore, context);
+        _presence = new EtcdMemberPresence(_connection, _keyStore, context);
+        _snapshotTransfer = new EtcdSnapshotTransfer(_keyStore, _sequencer, context);
+        _logTrimmer = new EtcdLogTrimmer(_keyStore, context);
+        _lingerTimer = new Timer(_ => SendNextBatch());
+        _backgroundLoopsTask = Task.WhenAll(
+            FailMemberOnErrorAsync(Task.Run(EnrollAndFollowLogAsync)),
+            FailMemberOnErrorAsync(Task.Run(RunReadBarrierLoopAsync)),
+            FailMemberOnErrorAsync(Task.Run(RunMaintenanceLoopAsync))
+        );
+    }
+
+    /// <inheritdoc/>
+    public void Execute(MemberEffects effects)
+    {
+        foreach (var request in effects.BackendRequests)
+        {
+            Execute(request);
+        }
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        await _stopSource.CancelAsync();
+        _sequencer.CancelWaits();
+        await _backgroundLoopsTask;
+        await Task.WhenAll(_serveSnapshotsAndTrimTask, _saveLastBatchTask);
+        await _lingerTimer.DisposeAsync();
+        _connection.Dispose();
+        _enrollment.SaveLastBatchMarker(_sequencer.Query(log => log.LastBatch));
+    }
+
+    private void Execute(LogBackendRequest request)
+    {
+        _sequencer.Update(log => log.HandleRequest(request));
+        switch (request)
+        {
+            case EtcdRequest.Propose:
+                SendNextBatch(); // On this thread, so that the put does not wait for another one to wake up.
+                break;
+            case EtcdRequest.ConfirmReadBarrier when _pendingReadSignal.CurrentCount == 0:
+                _pendingReadSignal.Release();
+                break;
+        }
+    }
+
+    /// <summary>Sends the next batch, unless one is in flight or the linger policy waits for more commands.</summary>
+    private void SendNextBatch()
+    {
+        var now = SynchronizedEtcdSequencer.Now;
+        var (batch, lingerUntil) = _sequencer.Query(log => (log.DequeueBatchToPut(now), log.LingerUntil));
+        if (batch is var (name, value))
+        {
+            _ = FailMemberOnErrorAsync(PutBatchThenSendNextAsync(name, value));
+        }
+        else if (lingerUntil < Instant.DistantFuture)
+        {
+            _lingerTimer.Change((int)(lingerUntil - now).TotalMilliseconds + 1, Timeout.Infinite);
+        }
+    }
+
+    /// <summary>Repeats the put of one batch until etcd has stored it.</summary>
+    private async Task PutBatchThenSendNextAsync(string name, ReadOnlyMemory<byte> value)
+    {
+        while (true)
+        {
+            try
+            {
+                await _keyStore.PutAsync(name, value);
+                break;
+            }
+            catch (RpcException rpcError)
+            {
+                _health.Set(EtcdProblem.PutRejected, DescribeError(rpcError));
+                await Task.Delay(MaintenanceInterval, _stopSource.Token);
+            }
+        }
+
+        _health.Clear(EtcdProblem.PutRejected);
+        _sequencer.Update(log => log.OnBatchStored());
+        SendNextBatch();
+    }
+
+    /// <summary>Asks etcd which batches the member lacks. A barrier is confirmed once those are delivered.</summary>
+    private async Task RunReadBarrierLoopAsync()
+    {
+        await _etcdHistoryVerifiedSignal.Task.WaitAsync(_stopSource.Token);
+        while (true)
+        {
+            await _pendingReadSignal.WaitAsync(_stopSource.Token);
+
+            // An etcd whose database exceeds its quota rejects even read-only transactions. The member then requests
+            // the barrier again until the deadline of its reads.
+            await IgnoreNoSpaceAsync(ConfirmPendingReadBarriersAsync());
+        }
+    }
+
+    private async Task ConfirmPendingReadBarriersAsync()
+    {
+        var (barrierIds, missingRanges) = _sequencer.Query(log =>
+            (log.DequeuePendingReadIds(), log.GetMissingLogRanges())
+        );
+        if (barrierIds.Count > 0)
+        {
+            var result = await _keyStore.ReadAsync(missingRanges, "floor");
+            _sequencer.Update(log => log.ConfirmReads(result, barrierIds));
+        }
+    }
+
+    /// <summary>Enrolls the member, delivers the existing log, and then watches for new batches.</summary>
+    private async Task EnrollAndFollowLogAsync()
+    {
+        while (
+            await _enrollment.TryEnrollAsync(
+                _sequencer.Query(log => log.LastBatchRevision),
+                _context.Options.AllowsBootstrap
+            )
+                is { } reason
+        )
+        {
+            _health.Set(EtcdProblem.NotCaughtUp, reason);
+            await Task.Delay(MaintenanceInterval, _stopSource.Token);
+        }
+
+        if (await _enrollment.DetectEtcdDataLossAsync(_sequencer.Query(log => log.LastBatchRevision)) is { } dataLoss)
+        {
+            _health.Set(EtcdProblem.Fatal, dataLoss.Message);
+            await SalvageLogAfterDataLossAsync();
+            throw dataLoss;
+        }
+
+        _health.Clear(EtcdProblem.NotCaughtUp);
+        await _snapshotTransfer.PublishRevisionAndClearRequestAsync();
+        for (var canResume = false; ; )
+        {
+            var caughtUpRevision =
+                canResume && _sequencer.Query(log => log.LastBatch) is { } lastBatch
+                    ? lastBatch.CreateRevision
+                    : await CatchUpAsync();
+            canResume = caughtUpRevision is { } revision && await WatchAndAppendBatchesAsync(revision + 1);
+        }
+    }
+
+    /// <summary>Delivers the batches that are put from a revision on.</summary>
+    /// <returns>True if the watch can resume, and false if the log must be read again.</returns>
+    private async Task<bool> WatchAndAppendBatchesAsync(long from)
+    {
+        await foreach (var response in _connection.WatchAsync(_keyStore.CreateLogWatchRequest(from)))
+        {
+            if (response.Canceled || (response.Created && !await IsHistoryIntactAsync()))
+            {
+                await Task.Delay(WatchRetryDelay, _stopSource.Token);
+                return false;
+            }
+
+            await DeliverBatchesToMemberAsync(response.Events.Select(put => _keyStore.ToEtcdKeyValue(put.Kv)));
+            _logCaughtUpSignal.TrySetResult();
+        }
+
+        return true;
+    }
+
+    /// <summary>Checks that etcd still holds what the member saw last.</summary>
+    /// <remarks>
+    /// The check runs after the watch is created. A later restore of etcd ends that watch, so none is missed.
+    /// </remarks>
+    private async Task<bool> IsHistoryIntactAsync()
+    {
+        var (lastBatch, pendingKey) = _sequencer.Query(log => (log.LastBatch, log.StoredUndeliveredBatchKey));
+        var result = await _keyStore.ReadAsync(new[] { "lost", lastBatch?.RelativeKey, pendingKey }.OfType<string>());
+        _enrollment.ThrowIfDataLossReported(result);
+        return (lastBatch is null || result[lastBatch.RelativeKey]?.CreateRevision == lastBatch.CreateRevision)
+            && (pendingKey is null || result[pendingKey] is not null);
+    }
+
+    /// <summary>Delivers the log from the member's last batch on.</summary>
+    /// <returns>The revision that was reached, or null if the call must be repeated.</returns>
+    private async Task<long?> CatchUpAsync()
+    {
+        var (lastRevision, pendingKey) = _sequencer.Query(log =>
+            (log.LastBatchRevision, log.StoredUndeliveredBatchKey)
+        );
+        var result = await _keyStore.ReadAsync("floor", "lost");
+        _enrollment.ThrowIfDataLossReported(result);
+        if (lastRevision < result.LogStartRevision)
+        {
+            _logCaughtUpSignal = _logCaughtUpSignal.Task.IsCompleted
+                ? new(TaskCreationOptions.RunContinuationsAsynchronously)
+                : _logCaughtUpSignal;
+            _health.Set(
+                EtcdProblem.NotCaughtUp,
+                "This member needs entries that have been trimmed from etcd. It waits for a snapshot from another "
+                    + "member, which must be running."
+            );
+            OnHistoryVerified();
+            await _snapshotTransfer.RequestAndInstallSnapshotAsync(_stopSource.Token);
+            _health.Clear(EtcdProblem.NotCaughtUp);
+            return null;
+        }
+
+        if (await ReadLogAsync(lastRevision, result.Revision) is not { } batches)
+        {
+            return null;
+        }
+
+        if (
+            !_sequencer.Query(log => log.MatchesLastBatch(batches.FirstOrDefault()))
+            || (pendingKey is not null && !batches.Exists(batch => batch.RelativeKey == pendingKey))
+        )
+        {
+            throw await _enrollment.PublishEtcdRollbackAsync();
+        }
+
+        OnHistoryVerified();
+        await DeliverBatchesToMemberAsync(batches);
+        return result.Revision;
+    }
+
+    private void OnHistoryVerified()
+    {
+        if (_etcdHistoryVerifiedSignal.TrySetResult())
+        {
+            _health.OnConnected();
+        }
+    }
+
+    /// <summary>
+    /// Delivers the batches that a rolled-back etcd still has after the member's snapshot. The member saves them before
+    /// it stops, so that a recovered cluster includes them.
+    /// </summary>
+    private async Task SalvageLogAfterDataLossAsync()
+    {
+        var lastRevision = _sequencer.Query(log => log.LastBatchRevision);
+        var result = await _keyStore.ReadAsync("floor");
+        if (
+            lastRevision >= result.LogStartRevision
+            && await ReadLogAsync(lastRevision, result.Revision) is { } batches
+            && _sequencer.Query(log => log.MatchesLastBatch(batches.FirstOrDefault()))
+        )
+        {
+            await DeliverBatchesToMemberAsync(batches);
+        }
+    }
+
+    /// <summary>
+    /// Reads the batches from a create revision on, in order. Returns null if etcd was compacted meanwhile.
+    /// </summary>
+    private async Task<List<EtcdKeyValue>?> ReadLogAsync(long from, long revision)
+    {
+        try
+        {
+            return await _keyStore
+                .ReadLogPagesAsync(revision)
+                .SelectMany(page => page)
+                .Where(batch => batch.CreateRevision >= from)
+                .OrderBy(batch => batch.CreateRevision)
+                .ToListAsync();
+        }
+        catch (RpcException failure) when (failure.StatusCode == StatusCode.OutOfRange)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Delivers batches no faster than the member applies them. Decoded commands take about twenty times as much memory
+    /// as their keys in etcd.
+    /// </summary>
+    private async ValueTask DeliverBatchesToMemberAsync(IEnumerable<EtcdKeyValue> batches)
+    {
+        foreach (var chunk in batches.Chunk(MaxBatchesPerAppend))
+        {
+            _sequencer.Update(log => log.AppendBatches(chunk, SynchronizedEtcdSequencer.Now));
+            while (_sequencer.Query(log => log.IsMemberLagging))
+            {
+                _stopSource.Token.ThrowIfCancellationRequested();
+                await _sequencer.WaitUntilAsync(log => !log.IsMemberLagging);
+            }
+        }
+
+        SendNextBatch(); // The next batch may have waited for these.
+    }
+
+    /// <summary>
+    /// Once a second, exchanges the member status, advances the cluster time, checks the free space in etcd and trims
+    /// the log. It also detects an outage while the member is idle.
+    /// </summary>
+    private async Task RunMaintenanceLoopAsync()
+    {
+        using var timer = new PeriodicTimer(MaintenanceInterval);
+        do
+        {
+            await _logCaughtUpSignal.Task.WaitAsync(_stopSource.Token);
+            await IgnoreNoSpaceAsync(RunMaintenanceAsync());
+            if (
+                _sequencer.Query(log => log.LastBatch) is var lastBatch
+                && _enrollment.IsNewerThanSaved(lastBatch)
+                && _saveLastBatchTask.IsCompleted
+            )
+            {
+                // The write gets its own thread, so that a slow local disk does not delay commands.
+                _saveLastBatchTask = FailMemberOnErrorAsync(
+                    Task.Factory.StartNew(
+                        () => _enrollment.SaveLastBatchMarker(lastBatch),
+                        _stopSource.Token,
+                        TaskCreationOptions.LongRunning,
+                        TaskScheduler.Default
+                    )
+                );
+            }
+        } while (await timer.WaitForNextTickAsync(_stopSource.Token));
+    }
+
+    private async Task RunMaintenanceAsync()
+    {
+        // The status comes first, because it is the only call that a full etcd is certain to answer.
+        var freeBytes = await RefreshEtcdFreeSpaceAsync();
+
+        // If the background work has completed by now, the following read reflects all of its writes.
+        var isBackgroundIdle = _serveSnapshotsAndTrimTask.IsCompleted;
+        var requestedAt = SynchronizedEtcdSequencer.Now;
+        var result = await _keyStore.ReadAsync(
+            "age",
+            "clock",
+            "covered/",
+            "floor",
+            "lost",
+            "members/",
+            "status/",
+            "wanted/"
+        );
+        _enrollment.ThrowIfDataLossReported(result);
+        var clock = result["clock"] ?? throw await _enrollment.PublishEtcdRollbackAsync();
+        _sequencer.Update(log =>
+            log.ClusterClock.RecordObservedClusterTime(clock.ValueAsNumber, requestedAt, SynchronizedEtcdSequencer.Now)
+        );
+        SendNextBatch();
+        _presence.PostPeerStatusToMember(result);
+        if (await _presence.PublishStatusAndTryClaimClockAsync(result, _sequencer.Query(log => log.LocalStatus)))
+        {
+            // Beyond the limit the clock stands still. Otherwise its writes alone would fill etcd.
+            await (freeBytes < 0 ? Task.CompletedTask : AdvanceClusterTimeAsync(clock));
+            _serveSnapshotsAndTrimTask = isBackgroundIdle
+                ? FailMemberOnErrorAsync(
+                    IgnoreNoSpaceAsync(
+                        Task.WhenAll(
+                            _snapshotTransfer.ServeRequestsAsync(result, freeBytes),
+                            _logTrimmer.TrimAsync(result)
+                        )
+                    )
+                )
+                : _serveSnapshotsAndTrimTask;
+        }
+
+        await _logTrimmer.PublishSnapshotRevisionAsync(result, _sequencer.Query(log => log.SnapshotRevision));
+    }
+
+    /// <summary>Writes the current cluster time to etcd.</summary>
+    private async Task AdvanceClusterTimeAsync(EtcdKeyValue clock)
+    {
+        var now = SynchronizedEtcdSequencer.Now;
+        if (
+            _sequencer.Query(log => log.ClusterClock.EstimateClusterTimeMs(now)) is { } clusterTimeMs
+            && await _keyStore.WriteIfAsync(
+                _keyStore.CreateUnchangedCondition(clock),
+                _keyStore.CreatePutOp(clock.RelativeKey, clusterTimeMs)
+            )
+        )
+        {
+            _sequencer.Update(log => log.ClusterClock.RecordObservedClusterTime(clusterTimeMs, now, now));
+        }
+    }
+
+    /// <summary>Updates the health from etcd's status, and returns how many more bytes Ordo may write.</summary>
+    private async Task<long> RefreshEtcdFreeSpaceAsync()
+    {
+        var status = await _connection.GetStatusAndSwitchToLeaderAsync();
+        var freeBytes = _options.MaxDatabaseBytes - status.DbSizeInUse;
+        if (status.Errors.Any(alarm => alarm.Contains("NOSPACE", StringComparison.Ordinal)))
+        {
+            _health.Set(EtcdProblem.NoSpace, EtcdStorageQuotaExceededMessage);
+        }
+        else if (freeBytes < 0)
+        {
+            _health.Set(
+                EtcdProblem.NoSpace,
+                $"etcd holds more than the {_options.MaxDatabaseBytes >> 20} MiB up to which Ordo writes "
+                    + "(etcd:maxBytes). Have etcd compact its history: --auto-compaction-retention=5m."
+            );
+        }
+        else
+        {
+            _health.Clear(EtcdProblem.NoSpace);
+        }
+
+        if (freeBytes < 0 && _sequencer.Query(log => log.HasEntriesAfterSnapshot))
+        {
+            _context.PostInput(new SnapshotDueInput()); // The entries that it covers can then be trimmed.
+        }
+
+        return freeBytes;
+    }
+
+    private static async Task IgnoreNoSpaceAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
+        {
+            // The backend's health reports the cause. The work is repeated later.
+        }
+    }
+
+    /// <summary>
+    /// Stops the member if a task fails. Its state may be the last copy, so a snapshot is saved first.
+    /// </summary>
+    private async Task FailMemberOnErrorAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (Exception) when (_stopSource.IsCancellationRequested)
+        {
+            // The driver is stopping.
+        }
+#pragma warning disable CA1031 // Any failure stops the member.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            var reason = failure is RpcException rpcError
+                ? new MemberInvariantException(DescribeError(rpcError))
+                : failure;
+            if (!Interlocked.Exchange(ref _hasFailed, true))
+            {
+                _health.Set(EtcdProblem.Fatal, reason.Message);
+                await _stopSource.CancelAsync();
+                await SaveFinalSnapshotAsync();
+                _context.FailMember(reason);
+            }
+        }
+    }
+
+    private async Task SaveFinalSnapshotAsync()
+    {
+        // One request may not be enough, if a snapshot is already being saved or entries are still in the inbox.
+        while (
+            _sequencer.Query(log => (log.HasEntriesAfterSnapshot, log.SnapshotRevision)) is (true, var snapshotRevision)
+        )
+        {
+            _context.PostInput(new SnapshotDueInput());
+            if (
+                !await _sequencer.WaitUntilAsync(log =>
+                    !log.HasEntriesAfterSnapshot || log.SnapshotRevision > snapshotRevision
+                )
+            )
+            {
+                return;
+            }
+        }
+    }
+
+    private string DescribeError(RpcException rpcError) =>
+        rpcError.Status.Detail switch
+        {
+            var detail when detail.Contains("space exceeded", StringComparison.Ordinal) =>
+                EtcdStorageQuotaExceededMessage,
+            var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd rejected a request: {detail}. "
+                + "Allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
+            var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
+                $"The server is not {_connection.DisplayName}: {detail.TrimEnd('.')}. "
+                    + "Use the client ports of etcd (etcd:servers).",
+            var detail => $"etcd rejected a request: {detail}. If it requires a user, configure one "
+                + $"that may read and write below '{_keyStore.KeyPrefix}' (etcd:user).",
+        };
+}

@@ -1,0 +1,99 @@
+using Microsoft.Extensions.Logging;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>The reasons why etcd cannot serve a member, in the order of their importance.</summary>
+internal enum EtcdProblem
+{
+    /// <summary>The member is about to stop.</summary>
+    Fatal,
+
+    /// <summary>No quorum of etcd has answered for several seconds.</summary>
+    Unreachable,
+
+    /// <summary>The member waits to be enrolled, or for a snapshot.</summary>
+    NotCaughtUp,
+
+    /// <summary>etcd has raised its NOSPACE alarm, or holds more than Ordo's own limit.</summary>
+    NoSpace,
+
+    /// <summary>etcd rejects the current batch.</summary>
+    PutRejected,
+}
+
+/// <summary>Collects what the driver's tasks observe, and reports each change of health to the member.</summary>
+internal sealed partial class EtcdHealthTracker(LogBackendContext context)
+{
+    private readonly Lock _lock = new();
+    private readonly SortedDictionary<EtcdProblem, string> _problems = [];
+    private bool _isConnected;
+
+    /// <summary>
+    /// Records that the member is enrolled and that etcd continues the history that the member knows.
+    /// </summary>
+    public void OnConnected()
+    {
+        lock (_lock)
+        {
+            _isConnected = true;
+            ReportHealth();
+        }
+    }
+
+    /// <summary>Records a problem and logs it, unless it is already known.</summary>
+    public void Set(EtcdProblem problem, string reason)
+    {
+        lock (_lock)
+        {
+            var isKnown = _problems.TryGetValue(problem, out var knownReason);
+            if (reason == knownReason)
+            {
+                return;
+            }
+
+            _problems[problem] = reason;
+            ReportHealth();
+
+            // A fatal error is logged when the member stops. An outage is logged once, although its details vary.
+            if (problem != EtcdProblem.Fatal && !(isKnown && problem == EtcdProblem.Unreachable))
+            {
+                LogProblem(context.Logger, context.LocalHandshake.From.Value, reason);
+            }
+        }
+    }
+
+    /// <summary>Records that a problem is over. Returns whether there was one.</summary>
+    public bool Clear(EtcdProblem problem)
+    {
+        lock (_lock)
+        {
+            if (!_problems.Remove(problem))
+            {
+                return false;
+            }
+
+            ReportHealth();
+            return true;
+        }
+    }
+
+    private void ReportHealth()
+    {
+        var outage = FindWorstProblem(upTo: EtcdProblem.Unreachable)
+            ?? (_isConnected ? null : EtcdLogBackend.ConnectingMessage);
+        var health = new LogBackendHealth(
+            outage,
+            CommandRejection: FindWorstProblem(upTo: EtcdProblem.PutRejected),
+            ReadRejection: FindWorstProblem(upTo: EtcdProblem.NotCaughtUp)
+        );
+        context.PostInput(new EtcdInput.HealthChanged(health));
+    }
+
+    private string? FindWorstProblem(EtcdProblem upTo) =>
+        _problems.FirstOrDefault(problem => problem.Key <= upTo).Value;
+
+    [LoggerMessage(EventId = 62, Level = LogLevel.Warning, Message = "Member {Member}: {Reason}")]
+    private static partial void LogProblem(ILogger log, int member, string reason);
+}

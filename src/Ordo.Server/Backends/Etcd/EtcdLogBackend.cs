@@ -1,0 +1,182 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>The log backend in which an existing etcd cluster orders and stores the commands.</summary>
+/// <remarks>
+/// This is the part that runs in the member's event loop, and it is pure. No member leads, and every entry that arrives
+/// is already committed and durable. The backend talks to its <see cref="EtcdSequencer"/> through
+/// <see cref="EtcdRequest"/> and <see cref="EtcdInput"/>, which are neither lost nor reordered.
+/// </remarks>
+internal sealed class EtcdLogBackend(LogBackendSetup setup) : ILogBackend
+{
+    public const string ConnectingMessage = "This member is connecting to etcd. Retry after a moment.";
+
+    private const string StaticMembershipMessage =
+        "The members of a cluster on etcd cannot be changed with this command. "
+        + "Edit the member list in the ordo.json of every member, and restart them.";
+
+    private readonly ProposalQueue _proposals = setup.Proposals;
+    private readonly LinearizableReadQueue _reads = setup.Reads;
+    private readonly List<EtcdRequest> _requests = [];
+    private readonly List<SnapshotPart> _snapshotPartsToWrite = [];
+    private StepTime _stepTime = setup.Start;
+    private LogIndex _lastIndex = setup.Recovered.RaftState.SnapshotIndex;
+    private LogBackendHealth _etcdHealth = new(ConnectingMessage);
+    private bool _hasFreeDiskSpace = true;
+
+    public LogStatus Status =>
+        new(
+            ConsensusRole.Follower,
+            MemberId.None,
+            Term: default,
+            LeaderChangeCount: 0,
+            _lastIndex,
+            _lastIndex,
+            _lastIndex
+        );
+
+    /// <remarks>
+    /// Commands need no local disk. But with a full disk the member can neither save the snapshots that let the log be
+    /// trimmed, nor record the last batch, by which it detects a rolled-back etcd.
+    /// </remarks>
+    public LogBackendHealth Health =>
+        _hasFreeDiskSpace ? _etcdHealth : _etcdHealth with { CommandRejection = Member.DiskFullMessage };
+
+    public bool IsNeededByPeers => false;
+
+    public bool ShouldPublishStatus => false;
+
+    public List<RaftEntry> CommittedEntries { get; } = [];
+
+    public Instant NextStepAt =>
+        _etcdHealth.IsAvailable && (_proposals.HasUnsentCommands || _reads.CanStartBarrier)
+            ? _stepTime.Now
+            : Instant.DistantFuture;
+
+    public void BeginStep(StepTime time) => _stepTime = time;
+
+    public void HandleInput(MemberInput input)
+    {
+        switch (input)
+        {
+            case EtcdInput.EntriesCommitted committed:
+                AppendEntries(committed.Entries);
+                break;
+            case EtcdInput.ReadBarrierConfirmed barrier:
+                _reads.OnBarrierConfirmed(barrier.BarrierId, barrier.Index);
+                break;
+            case EtcdInput.HealthChanged changed:
+                _etcdHealth = changed.Health;
+                break;
+            case EtcdInput.SnapshotPartReceived { Part: var part } when part.Index <= _lastIndex:
+                _requests.Add(new EtcdRequest.AcknowledgeSnapshot()); // An earlier transfer has completed after all.
+                break;
+            case EtcdInput.SnapshotPartReceived { Part: var part }:
+                _snapshotPartsToWrite.Add(part);
+                break;
+            case SnapshotPartWrittenInput written:
+                _requests.Add(new EtcdRequest.AcknowledgeSnapshotPart(written.EndOffset));
+                break;
+            case FreeSpaceChangedInput freeSpace:
+                _hasFreeDiskSpace = freeSpace.HasFreeSpace;
+                break;
+            case SnapshotInstallFailedInput:
+                break; // The transfer times out and starts again.
+            case PeerMessageInput or PeerConnectedInput or PeerDisconnectedInput:
+                break; // Peers play no part in ordering.
+            default:
+                throw new MemberInvariantException($"The etcd backend cannot handle {input.GetType().Name}.");
+        }
+    }
+
+    public void DispatchRequests(OrdoState state, MemberEffects effects)
+    {
+        // Until a command is numbered, it can still fail as unavailable instead of with an unknown outcome.
+        if (!_etcdHealth.IsAvailable)
+        {
+            return;
+        }
+
+        _proposals.NumberAndEncodeCommands(_stepTime.WallClockUnixMs);
+        while (_proposals.TakeUnsentBatch(_stepTime.Now) is { } batch)
+        {
+            _requests.Add(new EtcdRequest.Propose(batch.FirstCommandNumber, batch.Commands));
+        }
+
+        if (_reads.CanStartBarrier)
+        {
+            _requests.Add(new EtcdRequest.ConfirmReadBarrier(_reads.StartBarrier(_stepTime.Now)));
+        }
+    }
+
+    public void PublishStatus(MemberStatus status, MemberEffects effects) =>
+        _requests.Add(new EtcdRequest.PublishStatus(status));
+
+    public void CollectEffects(MemberEffects effects, ref MemberMetadata metadata)
+    {
+        if (CommittedEntries.Count > 0)
+        {
+            _requests.Add(new EtcdRequest.AcknowledgeEntries(_lastIndex));
+        }
+
+        effects.BackendRequests.AddRange(_requests);
+        _requests.Clear();
+    }
+
+    public void OnNoOpApplied(Term term, OrdoState state) { }
+
+    public void PersistCommitIndex() { }
+
+    public void EndStep(MemberEffects effects)
+    {
+        CommittedEntries.Clear();
+        effects.SnapshotPartsToWrite.AddRange(_snapshotPartsToWrite);
+        _snapshotPartsToWrite.Clear();
+    }
+
+    public void OnSnapshotSaved(LogIndex index, bool isRepair) => _requests.Add(new EtcdRequest.ReleaseEntries(index));
+
+    public bool TryInstallSnapshot(LogIndex index, Term term, ClusterConfiguration configuration)
+    {
+        _requests.Add(new EtcdRequest.AcknowledgeSnapshot());
+        if (index <= _lastIndex)
+        {
+            return false;
+        }
+
+        CommittedEntries.Clear(); // The snapshot covers them.
+        _lastIndex = index;
+        return true;
+    }
+
+    public Failure? CheckCanChangeMembership() => new Failure(FailureKind.Rejected, StaticMembershipMessage);
+
+    public bool TryProposeConfiguration(ClusterConfiguration configuration) => false;
+
+    public bool IsMemberCaughtUp(MemberId member) => false;
+
+    public void TransferLeadership(MemberId to = default) { }
+
+    private void AppendEntries(RaftEntry[] entries)
+    {
+        // Entries repeat if the log continues after a snapshot that was older than the member's state.
+        var knownCount = _lastIndex + 1 - entries[0].Index;
+        if (knownCount < 0)
+        {
+            throw new MemberInvariantException(
+                $"This member received entry {entries[0].Index} from etcd, but its last entry is {_lastIndex}. "
+                    + "Restart it."
+            );
+        }
+
+        if (knownCount < entries.Length)
+        {
+            CommittedEntries.AddRange(entries.AsSpan((int)knownCount));
+            _lastIndex = entries[^1].Index;
+        }
+    }
+}

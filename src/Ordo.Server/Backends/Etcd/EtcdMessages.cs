@@ -1,0 +1,48 @@
+using Ordo.Raft;
+using Ordo.Replication;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>What an <see cref="EtcdLogBackend"/> asks of its driver.</summary>
+internal abstract record EtcdRequest : LogBackendRequest
+{
+    private EtcdRequest() { }
+
+    /// <summary>Store these commands in etcd. Commands that were requested before are skipped.</summary>
+    public sealed record Propose(ulong FirstCommandNumber, IReadOnlyList<ReadOnlyMemory<byte>> Commands) : EtcdRequest;
+
+    /// <summary>Confirm this barrier once the member has been given every entry that is in etcd now.</summary>
+    public sealed record ConfirmReadBarrier(long BarrierId) : EtcdRequest;
+
+    /// <summary>Store this status, so that the other members can read it.</summary>
+    public sealed record PublishStatus(MemberStatus Status) : EtcdRequest;
+
+    /// <summary>The member has taken the entries up to this index out of its inbox, so more may follow.</summary>
+    public sealed record AcknowledgeEntries(LogIndex LastIndex) : EtcdRequest;
+
+    /// <summary>The member has written an incoming snapshot up to this offset, so the next part may follow.</summary>
+    public sealed record AcknowledgeSnapshotPart(long EndOffset) : EtcdRequest;
+
+    /// <summary>The member's state covers the incoming snapshot, so the log may continue after it.</summary>
+    public sealed record AcknowledgeSnapshot : EtcdRequest;
+
+    /// <summary>A durable snapshot covers the entries up to this index, so this member no longer needs them.</summary>
+    public sealed record ReleaseEntries(LogIndex LastIndex) : EtcdRequest;
+}
+
+/// <summary>What the driver reports to an <see cref="EtcdLogBackend"/>.</summary>
+internal abstract record EtcdInput : LogBackendInput
+{
+    private EtcdInput() { }
+
+    /// <summary>The commands of one batch that etcd has committed.</summary>
+    public sealed record EntriesCommitted(RaftEntry[] Entries) : EtcdInput;
+
+    /// <summary>The reads of a barrier may run once the entry at this index is applied.</summary>
+    public sealed record ReadBarrierConfirmed(long BarrierId, LogIndex Index) : EtcdInput;
+
+    /// <summary>A part of another member's snapshot, which replaces entries that have been trimmed.</summary>
+    public sealed record SnapshotPartReceived(SnapshotPart Part) : EtcdInput;
+
+    public sealed record HealthChanged(LogBackendHealth Health) : EtcdInput;
+}

@@ -1,0 +1,44 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>
+/// Keeps a member with a mistyped prefix from bootstrapping a second cluster beside its running peers.
+/// </summary>
+/// <remarks>Members on etcd have no connections to each other, so they are contacted only for this check.</remarks>
+internal static class EtcdPeerProbe
+{
+    /// <summary>
+    /// Returns null if every configured peer is unreachable or serves no cluster. Otherwise, returns the reason to
+    /// wait, as text that continues "There is no cluster, but".
+    /// </summary>
+    public static async Task<string?> FindObstacleToBootstrapAsync(LogBackendContext context)
+    {
+        var peers = context.Options.Members.Where(member => member.Id != context.Options.SelfId);
+        var reasons = await Task.WhenAll(peers.Select(peer => ProbeAsync(context, peer)));
+        return Array.Find(reasons, reason => reason is not null);
+    }
+
+    private static async Task<string?> ProbeAsync(LogBackendContext context, ConfiguredMember peer)
+    {
+        // The request names no cluster, because this member does not belong to one yet.
+        var self = context.LocalHandshake;
+        var request = new Handshake(self.From, MemberId.None, self.DirectoryId, SenderConfiguration: null);
+        var certificates = context.Options.CertificateProvider?.Invoke();
+        return await PeerLink.ProbeWithHandshakeAsync(peer.PeerEndPoint, request, certificates) switch
+        {
+            (
+                { HasLeader: true }
+                    or { SenderConfiguration.LogBackendName: not EtcdLogBackendFactory.BackendName },
+                _,
+                _
+            ) => $"member {peer.Id} already belongs to one. Give both members the same etcd:servers and etcd:prefix.",
+            (null, var error, IsReachable: true) => $"member {peer.Id} may belong to one. "
+                + $"It accepts connections at {MemberAddress.Format(peer.PeerEndPoint)}, "
+                + $"but the handshake failed: {error} Check that member, its address and the TLS settings.",
+            _ => null,
+        };
+    }
+}

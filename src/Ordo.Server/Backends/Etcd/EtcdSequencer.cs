@@ -1,0 +1,392 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>Turns the commands of one member into etcd keys, and the keys of all members into log entries.</summary>
+/// <remarks>
+/// Each batch of commands is one key, and the create revisions of the keys define the total order. The term of an entry
+/// encodes its place in etcd: the create revision of its batch, and its offset in that batch. A snapshot therefore
+/// names the key at which it ends, which reveals an etcd whose history has changed. The class is pure.
+/// <see cref="EtcdDriver"/> and the simulator perform its I/O.
+/// </remarks>
+internal sealed class EtcdSequencer
+{
+    /// <summary>The revision of a state that was restored from a backup. No key in etcd has this revision.</summary>
+    public const long RestoredStateRevision = 1;
+
+    private const int BatchOffsetBits = 16;
+
+    /// <summary>How many entries may wait in the member's inbox. They take a few megabytes.</summary>
+    private const int MaxUnacknowledgedEntries = 1 << 16;
+
+    /// <summary>By default, etcd accepts 128 operations in a transaction.</summary>
+    private const int MaxRangesPerTransaction = 100;
+
+    private readonly MemberId _selfId;
+    private readonly ulong _incarnation;
+    private readonly Queue<ReadOnlyMemory<byte>> _unbatchedCommands = new();
+    private readonly EtcdBatchLingerPolicy _lingerPolicy = new();
+    private readonly List<long> _pendingReadIds = [];
+    private readonly List<(long Revision, long RequestId)> _confirmedReadsAwaitingAppend = [];
+    private readonly Queue<(LogIndex LastIndex, long Revision)> _batchPositionsAfterSnapshot = new();
+    private readonly List<ReadOnlyMemory<byte>> _decodedCommands = [];
+
+    /// <summary>The batches of each member up to this one contain no new commands.</summary>
+    private readonly Dictionary<MemberId, EtcdBatchId> _lastBatchIdByMember = [];
+
+    private LogIndex _lastIndex;
+    private LogIndex _acknowledgedIndex;
+    private Term _lastTerm;
+    private long _lastAppendedRevision;
+    private bool _hasReceivedPeerSnapshot;
+
+    private ulong _nextCommandNumber = 1; // The number of the next command that the member will propose.
+    private ulong _firstUncommittedCommandNumber = 1; // All earlier commands are in batches that have been delivered.
+    private bool _isPutInFlight;
+    private string? _inFlightBatchKey; // The batch that has been sent to etcd and has not been delivered yet.
+
+    /// <summary>Continues after the snapshot that the member found in its data directory.</summary>
+    public EtcdSequencer(MemberId self, RecoveredState recovered)
+    {
+        (_selfId, _incarnation) = (self, recovered.IncarnationRecord.Incarnation);
+        ResetToSnapshot(recovered.RaftState.SnapshotIndex, recovered.RaftState.SnapshotTerm);
+        foreach (var member in Enumerable.Range(1, MemberId.MaxValue).Select(number => new MemberId(number)))
+        {
+            if (recovered.StateMachineState.GetLastAppliedCommandId(member) is (var incarnation, > 0 and var number))
+            {
+                _lastBatchIdByMember[member] = new EtcdBatchId(member, incarnation, number);
+            }
+        }
+    }
+
+    /// <summary>The output for the member. The driver posts it in order and clears the list.</summary>
+    public List<EtcdInput> InputsForMember { get; } = [];
+
+    /// <summary>The status that the member has published last, or null before its first step.</summary>
+    public MemberStatus? LocalStatus { get; private set; }
+
+    /// <summary>
+    /// The create revision of the last delivered batch. That batch must remain in etcd until a newer one exists.
+    /// </summary>
+    public long LastBatchRevision { get; private set; }
+
+    /// <summary>The last delivered batch, or null while the member has only its snapshot.</summary>
+    public EtcdKeyValue? LastBatch { get; private set; }
+
+    /// <summary>The key of this member's batch that etcd has stored but not delivered. It must exist in etcd.</summary>
+    public string? StoredUndeliveredBatchKey => _isPutInFlight ? null : _inFlightBatchKey;
+
+    /// <summary>
+    /// The create revision of the last batch that a durable snapshot of the member covers. That batch must stay in
+    /// etcd, and earlier ones may be trimmed.
+    /// </summary>
+    public long SnapshotRevision { get; private set; }
+
+    /// <summary>Whether the member has received entries that its durable snapshot does not cover.</summary>
+    public bool HasEntriesAfterSnapshot => _batchPositionsAfterSnapshot.Count > 0;
+
+    /// <summary>Whether the member must acknowledge entries before more are delivered.</summary>
+    public bool IsMemberLagging => _lastIndex - _acknowledgedIndex > MaxUnacknowledgedEntries;
+
+    /// <summary>When to call <see cref="DequeueBatchToPut"/> again even if nothing happens.</summary>
+    public Instant LingerUntil { get; private set; } = Instant.DistantFuture;
+
+    /// <summary>
+    /// How much of an incoming snapshot the member has written, or <see cref="long.MaxValue"/> once it is installed.
+    /// </summary>
+    public long AcknowledgedSnapshotBytes { get; private set; }
+
+    public EtcdClusterClock ClusterClock { get; } = new();
+
+    private ulong FirstUnbatchedCommandNumber => _nextCommandNumber - (ulong)_unbatchedCommands.Count;
+
+    public void HandleRequest(LogBackendRequest request)
+    {
+        switch (request)
+        {
+            case EtcdRequest.Propose propose:
+                EnqueueNewCommands(propose);
+                break;
+            case EtcdRequest.ConfirmReadBarrier barrier:
+                _pendingReadIds.Add(barrier.BarrierId);
+                break;
+            case EtcdRequest.PublishStatus publish:
+                LocalStatus = publish.Status;
+                break;
+            case EtcdRequest.AcknowledgeEntries entries:
+                _acknowledgedIndex = LogIndex.Max(_acknowledgedIndex, entries.LastIndex);
+                break;
+            case EtcdRequest.AcknowledgeSnapshotPart part:
+                AcknowledgedSnapshotBytes = Math.Max(AcknowledgedSnapshotBytes, part.EndOffset);
+                break;
+            case EtcdRequest.AcknowledgeSnapshot:
+                AcknowledgedSnapshotBytes = long.MaxValue;
+                break;
+            case EtcdRequest.ReleaseEntries release:
+                AdvanceSnapshotRevision(release.LastIndex);
+                break;
+            default:
+                throw new MemberInvariantException($"The etcd driver cannot handle {request.GetType().Name}.");
+        }
+    }
+
+    /// <summary>
+    /// Passes a part of another member's snapshot to the member. The log continues after that snapshot.
+    /// </summary>
+    public void DeliverSnapshotPart(SnapshotPart part)
+    {
+        ResetToSnapshot(part.Index, part.Term);
+        _hasReceivedPeerSnapshot = true;
+
+        // The snapshot may cover the batch in flight, which would then never be delivered.
+        _inFlightBatchKey = null;
+        _firstUncommittedCommandNumber = FirstUnbatchedCommandNumber;
+        if (part.Offset == 0)
+        {
+            // This may not be the first transfer since the member started.
+            AcknowledgedSnapshotBytes = 0;
+            LastBatch = null;
+            _batchPositionsAfterSnapshot.Clear();
+        }
+
+        InputsForMember.Add(new EtcdInput.SnapshotPartReceived(part));
+    }
+
+    /// <summary>
+    /// Returns the next batch to put, if there is one. No other batch follows until this one has been both stored and
+    /// delivered.
+    /// </summary>
+    public (string Name, ReadOnlyMemory<byte> Value)? DequeueBatchToPut(Instant now)
+    {
+        LingerUntil = Instant.DistantFuture;
+        var pendingCount = _unbatchedCommands.Count;
+        if (
+            pendingCount == 0
+            || _isPutInFlight
+            || _inFlightBatchKey is not null
+            || ClusterClock.EstimateClusterTimeMs(now) is not { } clusterTimeMs
+        )
+        {
+            return null;
+        }
+
+        if (_lingerPolicy.GetLingerDeadline(now, pendingCount) is { } until)
+        {
+            LingerUntil = until;
+            return null;
+        }
+
+        var batchId = new EtcdBatchId(_selfId, _incarnation, FirstUnbatchedCommandNumber);
+        var value = EtcdCommandBatchCodec.DequeueAndEncode(clusterTimeMs, _unbatchedCommands);
+        _lingerPolicy.OnBatchSent(now, pendingCount, wasFull: _unbatchedCommands.Count > 0);
+        (_isPutInFlight, _inFlightBatchKey) = (true, batchId.ToKey(value));
+        return (_inFlightBatchKey, value);
+    }
+
+    /// <summary>Reports that etcd has acknowledged the put of the last dequeued batch.</summary>
+    public void OnBatchStored() => _isPutInFlight = false;
+
+    /// <summary>
+    /// Checks that etcd still has the member's last batch, and not another one that got its revision after a restore.
+    /// </summary>
+    /// <param name="first">The oldest batch from <see cref="LastBatchRevision"/> on.</param>
+    public bool MatchesLastBatch(EtcdKeyValue? first) =>
+        LastBatchRevision <= RestoredStateRevision
+        || (
+            first?.CreateRevision == LastBatchRevision
+            && (
+                LastBatch is not null
+                    ? first.RelativeKey == LastBatch.RelativeKey
+                    : _hasReceivedPeerSnapshot
+                        || !IsNewBatch(EtcdBatchId.TryParse(first) ?? throw first.CreateInvalidValueException())
+            )
+        );
+
+    /// <summary>
+    /// Delivers batches in the order of their create revisions. Those that the member has are skipped.
+    /// </summary>
+    /// <exception cref="MemberInvariantException">A batch is invalid, or comes from a copy of this member.</exception>
+    public void AppendBatches(IEnumerable<EtcdKeyValue> batches, Instant now)
+    {
+        foreach (var batch in batches)
+        {
+            // A repeated put appears in the watch again, with the create revision of the first one.
+            if (batch.CreateRevision > _lastAppendedRevision)
+            {
+                AppendBatch(batch, now);
+            }
+        }
+
+        ReplyToConfirmedReads();
+    }
+
+    /// <summary>Takes the read barriers that have been requested since the last call.</summary>
+    public List<long> DequeuePendingReadIds()
+    {
+        List<long> reads = [.. _pendingReadIds];
+        _pendingReadIds.Clear();
+        return reads;
+    }
+
+    /// <summary>Returns the key ranges that could hold commands that this member lacks.</summary>
+    /// <remarks>
+    /// These ranges follow the last known batch of each member. A put that lands before that batch is a repetition or
+    /// comes from an earlier incarnation, and the state machine ignores both.
+    /// </remarks>
+    public List<EtcdKeyRange> GetMissingLogRanges()
+    {
+        List<EtcdKeyRange> ranges = [];
+        var from = EtcdBatchId.LogKeyPrefix;
+        foreach (
+            var lastKey in _lastBatchIdByMember
+                .Values.Select(batchId => batchId.ToString())
+                .Order(StringComparer.Ordinal)
+                .Take(MaxRangesPerTransaction)
+        )
+        {
+            ranges.Add(new EtcdKeyRange(from, lastKey[..(lastKey.LastIndexOf('/') + 1)]));
+            from = $"{lastKey}."; // A period sorts after the hyphen that precedes the hash.
+        }
+
+        return [.. ranges, EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix) with { Start = from }];
+    }
+
+    /// <summary>Confirms barriers as soon as the batches in a read result have been delivered.</summary>
+    /// <param name="result">The missing log ranges and the floor, read after the barriers were requested.</param>
+    /// <param name="reads">The IDs of the barriers.</param>
+    public void ConfirmReads(EtcdReadResult result, List<long> reads)
+    {
+        var revision = result
+            .GetKeyValuesWithPrefix(EtcdBatchId.LogKeyPrefix)
+            .Select(batch => batch.CreateRevision)
+            .Append(result.LogStartRevision)
+            .Append(LastBatchRevision)
+            .Max();
+        _confirmedReadsAwaitingAppend.AddRange(reads.Select(requestId => (revision, requestId)));
+        ReplyToConfirmedReads();
+    }
+
+    private void ResetToSnapshot(LogIndex index, Term term)
+    {
+        (_lastIndex, _acknowledgedIndex, _lastTerm) = (index, index, term);
+        var revision =
+            term.Value == ClusterRestore.SnapshotTerm ? RestoredStateRevision : term.Value >> BatchOffsetBits;
+        LastBatchRevision = revision;
+        SnapshotRevision = revision;
+
+        // A snapshot may end within a batch, so that batch is delivered again.
+        _lastAppendedRevision = revision > RestoredStateRevision ? revision - 1 : revision;
+    }
+
+    private void AdvanceSnapshotRevision(LogIndex snapshotIndex)
+    {
+        while (_batchPositionsAfterSnapshot.TryPeek(out var oldest) && oldest.LastIndex <= snapshotIndex)
+        {
+            SnapshotRevision = _batchPositionsAfterSnapshot.Dequeue().Revision;
+        }
+    }
+
+    private bool IsNewBatch(EtcdBatchId batchId) =>
+        batchId.IsAfter(_lastBatchIdByMember.GetValueOrDefault(batchId.Member));
+
+    private void AppendBatch(EtcdKeyValue batch, Instant now)
+    {
+        if (
+            EtcdBatchId.TryParse(batch) is not { } batchId
+            || !EtcdCommandBatchCodec.TryRead(batch.Value, out var clusterTimeMs, _decodedCommands)
+        )
+        {
+            throw batch.CreateInvalidValueException();
+        }
+
+        if (batch.RelativeKey == _inFlightBatchKey)
+        {
+            (_inFlightBatchKey, _firstUncommittedCommandNumber) = (null, FirstUnbatchedCommandNumber);
+            _lingerPolicy.OnBatchCommitted(now, _unbatchedCommands.Count);
+        }
+        else if (
+            batchId.Member == _selfId
+            && (
+                batchId with
+                {
+                    FirstCommandNumber = batchId.FirstCommandNumber + (ulong)_decodedCommands.Count,
+                }
+            ).IsAfter(new EtcdBatchId(_selfId, _incarnation, _firstUncommittedCommandNumber))
+        )
+        {
+            // The batch comes from a later incarnation, or from a clone of this process. If this member continued,
+            // its callers would receive the results of the other process's commands.
+            throw new MemberInvariantException(
+                $"Another process writes to etcd as member {_selfId}, so one of the two is a copy. "
+                    + "Stop one of them, and restart the other."
+            );
+        }
+
+        (LastBatchRevision, LastBatch, _lastAppendedRevision) = (batch.CreateRevision, batch, batch.CreateRevision);
+        if (_decodedCommands is [var first, ..])
+        {
+            _lastBatchIdByMember[batchId.Member] = IsNewBatch(batchId)
+                ? batchId
+                : _lastBatchIdByMember.GetValueOrDefault(batchId.Member, batchId);
+            _decodedCommands[0] = CommandCodec.CopyWithClusterTime(first.Span, clusterTimeMs);
+            QueueEntriesToMember();
+        }
+    }
+
+    /// <summary>Delivers the commands of the last batch, except those that the member's snapshot covers.</summary>
+    private void QueueEntriesToMember()
+    {
+        var skipCount = (int)
+            Math.Clamp(_lastTerm.Value - (LastBatchRevision << BatchOffsetBits), 0, _decodedCommands.Count);
+        var entries = new RaftEntry[_decodedCommands.Count - skipCount];
+        for (var offset = skipCount; offset < _decodedCommands.Count; offset++)
+        {
+            (_lastIndex, _lastTerm) = (_lastIndex + 1, new Term((LastBatchRevision << BatchOffsetBits) + offset + 1));
+            entries[offset - skipCount] = new RaftEntry(
+                _lastIndex,
+                _lastTerm,
+                EntryKind.Command,
+                _decodedCommands[offset]
+            );
+        }
+
+        if (entries.Length > 0)
+        {
+            _batchPositionsAfterSnapshot.Enqueue((_lastIndex, LastBatchRevision));
+            InputsForMember.Add(new EtcdInput.EntriesCommitted(entries));
+        }
+    }
+
+    /// <summary>The member proposes a command again when it makes no progress, but it is queued only once.</summary>
+    private void EnqueueNewCommands(EtcdRequest.Propose propose)
+    {
+        if (propose.FirstCommandNumber > _nextCommandNumber)
+        {
+            throw new MemberInvariantException(
+                $"The member proposed command {propose.FirstCommandNumber}, but command {_nextCommandNumber} was next."
+            );
+        }
+
+        for (var i = (int)(_nextCommandNumber - propose.FirstCommandNumber); i < propose.Commands.Count; i++)
+        {
+            _unbatchedCommands.Enqueue(propose.Commands[i]);
+            _nextCommandNumber++;
+        }
+    }
+
+    private void ReplyToConfirmedReads()
+    {
+        if (_confirmedReadsAwaitingAppend.Count > 0)
+        {
+            InputsForMember.AddRange(
+                _confirmedReadsAwaitingAppend
+                    .Where(read => read.Revision <= _lastAppendedRevision)
+                    .Select(read => new EtcdInput.ReadBarrierConfirmed(read.RequestId, _lastIndex))
+            );
+            _confirmedReadsAwaitingAppend.RemoveAll(read => read.Revision <= _lastAppendedRevision);
+        }
+    }
+}

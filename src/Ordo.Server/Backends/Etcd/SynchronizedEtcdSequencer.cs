@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using Ordo.Primitives;
+using Ordo.Replication;
+
+namespace Ordo.Server.Backends.Etcd;
+
+/// <summary>Lets one thread at a time use an <see cref="EtcdSequencer"/>, and posts its output to the member.</summary>
+/// <remarks>An event loop of its own would add two thread wake-ups to every command.</remarks>
+internal sealed class SynchronizedEtcdSequencer(EtcdSequencer sequencer, Action<MemberInput> post)
+{
+    /// <summary>A member with a full disk never saves its snapshot, so every wait needs a limit.</summary>
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(30);
+
+    private readonly Lock _lock = new();
+    private readonly TaskCompletionSource _waitsCanceledSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+    private (Func<EtcdSequencer, bool> Condition, TaskCompletionSource ConditionMetSignal)? _conditionWaiter;
+
+    public static Instant Now => new((long)Stopwatch.GetElapsedTime(0).TotalMicroseconds);
+
+    public T Query<T>(Func<EtcdSequencer, T> query)
+    {
+        lock (_lock)
+        {
+            return query(sequencer);
+        }
+    }
+
+    public void Update(Action<EtcdSequencer> update)
+    {
+        lock (_lock)
+        {
+            update(sequencer);
+            foreach (var input in sequencer.InputsForMember)
+            {
+                post(input);
+            }
+
+            sequencer.InputsForMember.Clear();
+            if (_conditionWaiter is var (condition, completion) && condition(sequencer))
+            {
+                _conditionWaiter = null;
+                completion.SetResult();
+            }
+        }
+    }
+
+    /// <summary>Waits for the member to make a condition true. Only one task may wait at a time.</summary>
+    /// <returns>False if the wait timed out or was canceled.</returns>
+    public async Task<bool> WaitUntilAsync(Func<EtcdSequencer, bool> condition)
+    {
+        var completion = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Update(_ => _conditionWaiter = (condition, completion));
+        return await Task.WhenAny(completion.Task, _waitsCanceledSignal.Task, Task.Delay(WaitTimeout))
+            == completion.Task;
+    }
+
+    /// <summary>Ends the current and all future waits, because the member has stopped.</summary>
+    public void CancelWaits() => _waitsCanceledSignal.TrySetResult();
+}

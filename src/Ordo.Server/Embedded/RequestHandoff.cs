@@ -1,0 +1,98 @@
+namespace Ordo.Server.Embedded;
+
+/// <summary>Lends the requests of an in-process stream to its operation, one at a time and without copying.</summary>
+/// <remarks>
+/// A write completes only when the reader asks for the next request or has finished, so the writer can then reuse its
+/// request. Continuations run inline. A waiting reader therefore processes the request on the writer's thread, and the
+/// write has usually completed when it returns. .NET does not inline on a thread with a synchronization context, so the
+/// reader never captures the context of an application. There is one writer and one reader.
+/// </remarks>
+internal sealed class RequestHandoff<T>
+    where T : class
+{
+    private readonly Lock _lock = new();
+    private TaskCompletionSource<T?>? _waitingReader;
+    private TaskCompletionSource<bool>? _waitingWriter;
+    private T? _unreadRequest;
+    private bool _isClosed;
+
+    /// <summary>Waits until the reader has finished with a request. Returns false if it never read it.</summary>
+    public Task<bool> WriteAsync(T request)
+    {
+        var writer = new TaskCompletionSource<bool>();
+        TaskCompletionSource<T?>? reader;
+        lock (_lock)
+        {
+            if (_isClosed)
+            {
+                return Task.FromResult(false);
+            }
+
+            if (_waitingWriter is not null)
+            {
+                throw new InvalidOperationException("The previous write has not completed.");
+            }
+
+            _waitingWriter = writer;
+            (reader, _waitingReader) = (_waitingReader, null);
+            _unreadRequest = reader is null ? request : null;
+        }
+
+        reader?.SetResult(request);
+        return writer.Task;
+    }
+
+    /// <summary>Releases the previous request and returns the next one, or null after <see cref="Close"/>.</summary>
+    public ValueTask<T?> ReadAsync()
+    {
+        TaskCompletionSource<T?>? reader;
+        TaskCompletionSource<bool>? writer;
+        lock (_lock)
+        {
+            if (_unreadRequest is { } request)
+            {
+                _unreadRequest = null;
+                return new ValueTask<T?>(request);
+            }
+
+            (writer, _waitingWriter) = (_waitingWriter, null);
+            reader = _waitingReader = _isClosed ? null : new TaskCompletionSource<T?>();
+        }
+
+        writer?.SetResult(true);
+        return reader is null ? default : new ValueTask<T?>(reader.Task);
+    }
+
+    /// <summary>Ends the stream, and discards a request that has not been read.</summary>
+    /// <remarks>A request that has been read stays lent, because the reader may still be using it.</remarks>
+    public void Close()
+    {
+        TaskCompletionSource<T?>? reader;
+        TaskCompletionSource<bool>? writer = null;
+        lock (_lock)
+        {
+            _isClosed = true;
+            (reader, _waitingReader) = (_waitingReader, null);
+            if (_unreadRequest is not null)
+            {
+                (writer, _waitingWriter, _unreadRequest) = (_waitingWriter, null, null);
+            }
+        }
+
+        reader?.SetResult(null);
+        writer?.SetResult(false);
+    }
+
+    /// <summary>Ends the stream and releases the last request. Call it when the reader has finished.</summary>
+    public void FinishReading()
+    {
+        Close();
+        TaskCompletionSource<bool>? writer;
+        lock (_lock)
+        {
+            (writer, _waitingWriter) = (_waitingWriter, null);
+        }
+
+        writer?.SetResult(true);
+    }
+}

@@ -1,0 +1,82 @@
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.AspNetCore.Server.Model;
+using Grpc.Core;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Grpc;
+
+/// <summary>Creates a gRPC method for each operation in the catalog. The operation becomes endpoint metadata.</summary>
+internal sealed class OperationMethodProvider : IServiceMethodProvider<OperationService>
+{
+    public void OnServiceMethodDiscovery(ServiceMethodProviderContext<OperationService> context)
+    {
+        var binder = new Binder(context);
+        foreach (var operation in OperationCatalog.All)
+        {
+            operation.Accept(binder);
+        }
+    }
+
+    private static Method<TRequest, TReply> CreateMethod<TRequest, TReply>(MethodType type, MethodDescriptor rpc) =>
+        new(
+            type,
+            rpc.Service.FullName,
+            rpc.Name,
+            CreateMarshaller<TRequest>(rpc.InputType),
+            CreateMarshaller<TReply>(rpc.OutputType)
+        );
+
+    private static Marshaller<T> CreateMarshaller<T>(MessageDescriptor type) =>
+        new((message, context) => Serialize((IMessage)message!, context), context => (T)Parse(type, context));
+
+    private static void Serialize(IMessage message, SerializationContext context)
+    {
+        context.SetPayloadLength(message.CalculateSize());
+        message.WriteTo(context.GetBufferWriter());
+        context.Complete();
+    }
+
+    private static IMessage Parse(MessageDescriptor type, DeserializationContext context)
+    {
+        try
+        {
+            return type.Parser.ParseFrom(context.PayloadAsReadOnlySequence());
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            // The gRPC library would report UNKNOWN, which does not tell the client that nothing happened.
+            throw OperationError.Invalid($"The message is not a valid {type.FullName}.").ToRpcException();
+        }
+    }
+
+    private sealed class Binder(ServiceMethodProviderContext<OperationService> methods) : IOperationVisitor
+    {
+        public void Visit<TRequest, TReply>(UnaryOperation<TRequest, TReply> operation)
+            where TRequest : class
+            where TReply : class =>
+            methods.AddUnaryMethod(
+                CreateMethod<TRequest, TReply>(MethodType.Unary, operation.Rpc),
+                [operation],
+                (service, request, context) => service.CallAsync(operation, request, context)
+            );
+
+        public void Visit<TRequest, TReply>(ServerStreamOperation<TRequest, TReply> operation)
+            where TRequest : class
+            where TReply : class =>
+            methods.AddServerStreamingMethod(
+                CreateMethod<TRequest, TReply>(MethodType.ServerStreaming, operation.Rpc),
+                [operation],
+                (service, request, replies, context) => service.CallAsync(operation, request, replies, context)
+            );
+
+        public void Visit<TRequest, TReply>(DuplexOperation<TRequest, TReply> operation)
+            where TRequest : class
+            where TReply : class =>
+            methods.AddDuplexStreamingMethod(
+                CreateMethod<TRequest, TReply>(MethodType.DuplexStreaming, operation.Rpc),
+                [operation],
+                (service, requests, replies, context) => service.CallAsync(operation, requests, replies, context)
+            );
+    }
+}

@@ -1,0 +1,75 @@
+using Grpc.Core;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Grpc;
+
+/// <summary>Runs operations for gRPC calls. <see cref="OperationMethodProvider"/> binds it to every rpc.</summary>
+internal sealed class OperationService(OperationHost host)
+{
+    public async Task<TReply> CallAsync<TRequest, TReply>(
+        UnaryOperation<TRequest, TReply> operation,
+        TRequest request,
+        ServerCallContext context
+    )
+        where TRequest : class
+        where TReply : class => (await operation.ExecuteAsync(request, CreateCall(context))).GetValueOrThrow();
+
+    public async Task CallAsync<TRequest, TReply>(
+        ServerStreamOperation<TRequest, TReply> operation,
+        TRequest request,
+        IServerStreamWriter<TReply> replies,
+        ServerCallContext context
+    )
+        where TRequest : class
+        where TReply : class
+    {
+        // A client that does not read must not keep the member from stopping.
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, host.Stopping);
+        try
+        {
+            await foreach (var result in operation.ExecuteAsync(request, CreateCall(context)))
+            {
+                await replies.WriteAsync(result.GetValueOrThrow(), ending.Token);
+            }
+        }
+        catch (OperationCanceledException) when (host.Stopping.IsCancellationRequested)
+        {
+            throw OperationError.MemberStopping.ToRpcException();
+        }
+    }
+
+    public async Task CallAsync<TRequest, TReply>(
+        DuplexOperation<TRequest, TReply> operation,
+        IAsyncStreamReader<TRequest> requests,
+        IServerStreamWriter<TReply> replies,
+        ServerCallContext context
+    )
+        where TRequest : class
+        where TReply : class
+    {
+        var stream = new DuplexStream<TRequest, TReply>(requests, replies, context);
+        if (await operation.ExecuteAsync(stream, CreateCall(context)) is { } error)
+        {
+            throw error.ToRpcException();
+        }
+    }
+
+    private OperationCall CreateCall(ServerCallContext context) =>
+        context.GetHttpContext().CreateOperationCall(host, context.Deadline, context.CancellationToken);
+
+    private sealed class DuplexStream<TRequest, TReply>(
+        IAsyncStreamReader<TRequest> requests,
+        IServerStreamWriter<TReply> replies,
+        ServerCallContext context
+    ) : IDuplexStream<TRequest, TReply>
+        where TRequest : class
+    {
+        public async ValueTask<TRequest?> ReadAsync() =>
+            await requests.MoveNext(CancellationToken.None) ? requests.Current : null;
+
+        public Task WriteAsync(TReply reply, CancellationToken cancellation) => replies.WriteAsync(reply, cancellation);
+
+        // Canceling the read with a token would reset the HTTP/2 stream, and the client would not get the status.
+        public void CancelPendingRead() => context.GetHttpContext().Request.BodyReader.CancelPendingRead();
+    }
+}

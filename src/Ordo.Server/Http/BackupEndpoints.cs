@@ -1,0 +1,159 @@
+using System.Buffers;
+using System.ComponentModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.OpenApi;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+/// <summary>The routes that take backups, and that lift the fences that a restore leaves.</summary>
+internal static class BackupEndpoints
+{
+    private const string ContentType = "application/octet-stream";
+
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        var quotaError = ErrorTable.Get(OrdoErrorCode.RegisterQuotaExceeded, ErrorVariant.ReleasingFence);
+        routes
+            .MapGet("/v1/cluster/backup", BackupAsync)
+            .Calls(BackupOperations.Backup)
+            .Produces<Stream>(contentType: ContentType)
+            .WithName("getBackup")
+            .WithSummary("Download a backup for 'ordo restore'")
+            .WithDescription("The backup ends with a checksum, which reveals an incomplete download.");
+        routes
+            .MapGet("/v1/cluster/fences", ListFencesAsync)
+            .Calls(BackupOperations.ListFences)
+            .WithName("listFences")
+            .WithSummary("List the sequences that are fenced after a restore");
+        routes
+            .MapPost("/v1/sequences/{name}/release", ReleaseAsync)
+            .Calls(BackupOperations.ReleaseFence)
+            .WithMetadata(quotaError)
+            .WithName("releaseSequence")
+            .WithSummary("Let a sequence issue IDs again after a restore");
+        routes
+            .MapPost("/v1/cluster/release", ReleaseAllAsync)
+            .Calls(BackupOperations.ReleaseFence)
+            .WithMetadata(quotaError)
+            .WithName("releaseSequences")
+            .WithSummary("Release all fenced sequences, and the names that the backup does not know");
+    }
+
+    private static async Task BackupAsync(RestCall call) =>
+        await call.SendPartsAsync(
+            call.Stream(BackupOperations.Backup, new() { Level = call.ReadLevel }),
+            start: _ => call.Response.ContentType = ContentType,
+            write: chunk => call.Response.BodyWriter.Write(chunk.Data.Span)
+        );
+
+    private static Task<JsonResult<FenceListResponse>> ListFencesAsync(
+        [Description("Lists only the sequences after this name.")] string? after,
+        [IntegerRange(1, RequestFields.MaxPageSize), Description("The number of sequences. The default is 1,000.")]
+            long? limit,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            BackupOperations.ListFences,
+            new()
+            {
+                After = after ?? "",
+                Limit = (uint)(limit ?? 0),
+                Level = call.ReadLevel,
+            },
+            FenceListResponse.From
+        );
+
+    private static Task<NoContentResult> ReleaseAsync(
+        string name,
+        JsonBody<ReleaseBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            BackupOperations.ReleaseFence,
+            body.Value.AddTo(new() { Name = name, Session = session.Request })
+        );
+
+    private static Task<NoContentResult> ReleaseAllAsync(
+        JsonBody<ReleaseBody> body,
+        SessionHeaders session,
+        RestCall call
+    ) =>
+        call.RunAsync(BackupOperations.ReleaseFence, body.Value.AddTo(new() { All = true, Session = session.Request }));
+}
+
+[Description("How to continue after a restore. An empty object continues where the backup ends.")]
+internal sealed record ReleaseBody(
+    [property: Union(
+        JsonSchemaType.Integer | JsonSchemaType.String | JsonSchemaType.Array,
+        "the last issued ID, or the last number of each period as it is printed"
+    )]
+        JsonElement? Above = null,
+    [property: IntegerRange(0), Description("The number of IDs to skip.")] long Advance = 0,
+    [property: Description("Releases only the names or periods that the backup does not know.")] bool? AllowNew = null,
+    [property: Description("States that the sequence never issued a number.")] bool? NeverUsed = null
+)
+{
+    public ReleaseFenceRequest AddTo(ReleaseFenceRequest request)
+    {
+        request.Advance = Advance;
+        request.AllowNew = RequireTrueOrAbsent("allowNew", AllowNew);
+        request.NeverUsed = RequireTrueOrAbsent("neverUsed", NeverUsed);
+        switch (Above)
+        {
+            case { ValueKind: JsonValueKind.Number } id:
+                request.AboveId = id.GetInt64();
+                break;
+            case { ValueKind: JsonValueKind.String } number:
+                request.AboveNumbers.Add(number.GetString());
+                break;
+            case { } numbers:
+                request.AboveNumbers.Add(numbers.EnumerateArray().Select(item => item.GetString()));
+                break;
+        }
+
+        return request;
+    }
+
+    /// <summary>False is rejected, because it would make the request equal to {}, which releases everything.</summary>
+    private static bool RequireTrueOrAbsent(string name, bool? flag) =>
+        flag == false ? throw BindingException.InvalidValue(name, "false", "true, or omit the field") : flag.HasValue;
+}
+
+[Description("The fences of sequences, and the fence on names that the backup does not know.")]
+internal sealed record FenceListResponse(IEnumerable<FenceResponse> Fences, FenceResponse? NewNames)
+{
+    public static FenceListResponse From(ListFencesReply reply) =>
+        new(
+            reply.Fences.Select(FenceResponse.From),
+            reply.NewNames is null ? null : FenceResponse.From(reply.NewNames)
+        );
+}
+
+[Description("A fence, which keeps a sequence or one of its periods from issuing numbers.")]
+internal sealed record FenceResponse(
+    string? Sequence,
+    [property: Description("The first day of the period, if the fence applies to one.")] string? PeriodStart,
+    [property: Description("Whether a release must state the last number in use.")] bool NeedsLastNumber,
+    string BackupTime
+)
+{
+    public static FenceResponse From(Fence fence) =>
+        new(
+            RestJson.NullIfEmpty(fence.Sequence),
+            RestJson.NullIfEmpty(fence.PeriodStart),
+            fence.NeedsLastNumber,
+            UnixTime.ToIsoString(fence.BackupTimeMs)
+        );
+}
+
+[JsonSerializable(typeof(ReleaseBody))]
+[JsonSerializable(typeof(FenceListResponse))]
+internal sealed partial class BackupJsonContext : JsonSerializerContext;

@@ -1,0 +1,169 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Primitives;
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+/// <summary>The routes that report the status and quotas of the cluster, and change its leader and members.</summary>
+internal static class ClusterEndpoints
+{
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        routes
+            .MapGet("/v1/cluster", DescribeAsync)
+            .Calls(ClusterOperations.Describe)
+            .WithMetadata(new IgnoresQueryMetadata())
+            .WithName("getCluster")
+            .WithSummary("Describe the cluster as this member sees it, even without a quorum");
+        routes
+            .MapPost("/v1/cluster/transfer-leader", TransferLeaderAsync)
+            .Calls(ClusterOperations.TransferLeader)
+            .WithName("transferLeader")
+            .WithSummary("Make another member the leader")
+            .WithDescription("Send the request to the leader.");
+        routes
+            .MapPost("/v1/cluster/members", ChangeMembersAsync)
+            .Calls(ClusterOperations.ChangeMembers)
+            .WithName("changeMembers")
+            .WithSummary("Add, promote, remove or replace a member")
+            .WithDescription("Send the request to the leader. A new voter gets its vote once it has caught up.");
+        routes
+            .MapGet("/v1/cluster/quotas", ListQuotasAsync)
+            .Calls(ClusterOperations.ListQuotas)
+            .WithName("listQuotas")
+            .WithSummary("List the usage and limit of each quota, for the cluster and for each user");
+    }
+
+    private static Task<JsonResult<ClusterResponse>> DescribeAsync(RestCall call) =>
+        call.RunAsync(ClusterOperations.Describe, new(), ClusterResponse.From);
+
+    private static Task<JsonResult<LeaderResponse>> TransferLeaderAsync(
+        JsonBody<TransferLeaderBody> body,
+        RestCall call
+    ) =>
+        call.RunAsync(
+            ClusterOperations.TransferLeader,
+            new() { To = (uint)(body.Value.To ?? 0) },
+            reply => new LeaderResponse(reply.Leader)
+        );
+
+    private static Task<JsonResult<ChangeMembersResponse>> ChangeMembersAsync(
+        JsonBody<ChangeMembersBody> body,
+        RestCall call
+    ) =>
+        call.RunAsync(ClusterOperations.ChangeMembers, body.Value.ToRequest(), reply => new ChangeMembersResponse(
+            reply.Member
+        ));
+
+    private static Task<JsonResult<QuotaListResponse>> ListQuotasAsync(RestCall call) =>
+        call.RunAsync(ClusterOperations.ListQuotas, new() { Level = call.ReadLevel }, reply => new QuotaListResponse(
+            reply.Quotas.Select(QuotaResponse.From)
+        ));
+}
+
+[Description("The cluster as one member sees it.")]
+internal sealed record ClusterResponse(
+    uint? Leader,
+    long Term,
+    IEnumerable<MemberResponse> Members,
+    BackendResponse Backend
+)
+{
+    public static ClusterResponse From(DescribeReply cluster) =>
+        new(
+            cluster.Leader == 0 ? null : cluster.Leader,
+            cluster.Term,
+            cluster.Members.Select(MemberResponse.From),
+            BackendResponse.From(cluster.Backend)
+        );
+}
+
+[Description("The log backend, as the member that answers sees it.")]
+internal sealed record BackendResponse(
+    [property: Description("Either raft or etcd.")] string Name,
+    [property: Description("The servers of an external backend.")] IEnumerable<string> Endpoints,
+    bool Healthy,
+    [property: Description("Why the backend is not healthy.")] string Detail
+)
+{
+    public static BackendResponse From(Backend backend) =>
+        new(backend.Name, backend.Endpoints, backend.Healthy, backend.Detail);
+}
+
+[Description("A member of the cluster.")]
+internal sealed record MemberResponse(
+    uint Id,
+    [property: Description("One of leader, follower, candidate, learner, joining, awaited and unreachable.")]
+        string Role,
+    bool Voter,
+    [property: Description("The index of the last log entry that the member has applied.")] long Applied,
+    string Address,
+    string Version
+)
+{
+    public static MemberResponse From(Member member) =>
+        new(member.Id, member.Role, member.Voter, member.Applied, member.Address, member.Version);
+}
+
+[Description("The member that should lead. Without one, the leader chooses.")]
+internal sealed record TransferLeaderBody([property: IntegerRange(1, MemberId.MaxValue)] long? To = null);
+
+[Description("The new leader.")]
+internal sealed record LeaderResponse(uint Leader);
+
+[Description("A change of the members. It has exactly one of add, promote, remove and replace.")]
+internal sealed record ChangeMembersBody(
+    [property: Description("The HOST:PORT of the new member's peer port.")] string? Add = null,
+    [property: Description("Whether the new member stays a learner.")] bool Learner = false,
+    [property: IntegerRange(1, MemberId.MaxValue), Description("A learner that becomes a voter.")] long? Promote = null,
+    [property: IntegerRange(1, MemberId.MaxValue)] long? Remove = null,
+    [property: IntegerRange(1, MemberId.MaxValue), Description("A member that has lost its data directory.")]
+        long? Replace = null
+)
+{
+    public ChangeMembersRequest ToRequest() =>
+        (Add, Learner, Promote, Remove, Replace) switch
+        {
+            ({ } address, false, null, null, null) => new() { Add = address },
+            ({ } address, true, null, null, null) => new() { AddLearner = address },
+            (null, false, { } id, null, null) => new() { Promote = (uint)id },
+            (null, false, null, { } id, null) => new() { Remove = (uint)id },
+            (null, false, null, null, { } id) => new() { Replace = (uint)id },
+            _ => throw BindingException.Invalid(
+                "Send exactly one of the fields add, promote, remove and replace. Use learner only with add."
+            ),
+        };
+}
+
+[Description("The member that was added or changed.")]
+internal sealed record ChangeMembersResponse(uint Member);
+
+[Description("The quotas of the cluster, followed by those that each user uses.")]
+internal sealed record QuotaListResponse(IEnumerable<QuotaResponse> Quotas);
+
+[Description("The usage and limit of a quota. The user is null for the whole cluster.")]
+internal sealed record QuotaResponse(
+    string? User,
+    string Resource,
+    long Count,
+    long MaxCount,
+    long Bytes,
+    long MaxBytes
+)
+{
+    public static QuotaResponse From(Quota quota) =>
+        new(RestJson.NullIfEmpty(quota.User), quota.Resource, quota.Count, quota.MaxCount, quota.Bytes, quota.MaxBytes);
+}
+
+[JsonSerializable(typeof(ClusterResponse))]
+[JsonSerializable(typeof(TransferLeaderBody))]
+[JsonSerializable(typeof(LeaderResponse))]
+[JsonSerializable(typeof(ChangeMembersBody))]
+[JsonSerializable(typeof(ChangeMembersResponse))]
+[JsonSerializable(typeof(QuotaListResponse))]
+internal sealed partial class ClusterJsonContext : JsonSerializerContext;

@@ -1,0 +1,19 @@
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+/// <summary>Reports that an HTTP request cannot be translated into the request of an operation.</summary>
+/// <remarks>
+/// A parameter binder has no other way to report a message. <see cref="RestRoute"/> turns the exception into a
+/// response.
+/// </remarks>
+internal sealed class BindingException(OperationError error) : Exception(error.Message)
+{
+    public OperationError Error => error;
+
+    public static BindingException Invalid(string message) => new(OperationError.Invalid(message));
+
+    /// <param name="allowed">Completes the sentence "Use ...".</param>
+    public static BindingException InvalidValue(string name, string? value, string allowed) =>
+        Invalid($"Invalid {name} {ClientInputText.QuoteAndTruncate(value)}. Use {allowed}.");
+}

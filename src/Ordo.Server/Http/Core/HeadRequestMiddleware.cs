@@ -1,0 +1,42 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace Ordo.Server.Http;
+
+/// <summary>
+/// Answers HEAD wherever GET is allowed. Only routing sees the request as GET, and Kestrel drops the body.
+/// </summary>
+internal static class HeadRequestMiddleware
+{
+    private static readonly HeadRequestMarker Marker = new();
+
+    public static void UseRoutingWithHeadAsGet(IApplicationBuilder app)
+    {
+        app.Use(next =>
+            context =>
+            {
+                if (HttpMethods.IsHead(context.Request.Method))
+                {
+                    context.Features.Set(Marker);
+                    context.Request.Method = HttpMethods.Get;
+                }
+
+                return next(context);
+            }
+        );
+        app.UseRouting();
+        app.Use(next =>
+            context =>
+            {
+                if (context.Features.Get<HeadRequestMarker>() is not null)
+                {
+                    context.Request.Method = HttpMethods.Head;
+                }
+
+                return next(context);
+            }
+        );
+    }
+
+    private sealed class HeadRequestMarker;
+}

@@ -1,0 +1,105 @@
+using System.Buffers;
+using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+
+namespace Ordo.Server.Http;
+
+/// <summary>A parameter of a route that holds its JSON body. An empty body counts as an empty object.</summary>
+/// <remarks>
+/// The framework's body binding does not fit the contract. It cannot reserve memory, it rejects the content type that
+/// <c>curl -d</c> sends, and its errors name .NET types instead of the allowed values.
+/// </remarks>
+internal sealed class JsonBody<T>(T value) : IEndpointParameterMetadataProvider
+    where T : class
+{
+    private static readonly JsonTypeInfo<T> TypeInfo = RestJson.GetTypeInfo<T>();
+    private static readonly bool AllowsNulls = typeof(T).IsDefined(typeof(AllowsNullMembersAttribute));
+    private static readonly Member[] Members = [.. TypeInfo.Properties.Select(ToMember)];
+
+    /// <summary>The value of an empty body, which all requests share, or null if some member is required.</summary>
+    private static readonly JsonBody<T>? Empty = Array.Exists(Members, member => member.IsRequired)
+        ? null
+        : new(JsonSerializer.Deserialize("{}", TypeInfo)!);
+
+    public T Value => value;
+
+    private static string MemberNames => string.Join(", ", Members.Select(member => member.Name));
+
+    public static async ValueTask<JsonBody<T>?> BindAsync(HttpContext context)
+    {
+        var json = await RequestBody.ReadJsonAsync(context.Request);
+        return json.IsEmpty ? Empty ?? new(Parse(new("{}"u8.ToArray()))) : new(Parse(json));
+    }
+
+    /// <remarks>The metadata lists no content type, because routing would then reject all others on its own.</remarks>
+    public static void PopulateMetadata(ParameterInfo parameter, EndpointBuilder builder) =>
+        builder.Metadata.Add(new AcceptsMetadata([], typeof(T), isOptional: Empty is not null));
+
+    /// <exception cref="BindingException">The JSON is malformed, or does not match the type.</exception>
+    public static T Parse(ReadOnlySequence<byte> json)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            if (document.RootElement.ValueKind == JsonValueKind.Object)
+            {
+                ValidateMembers(document.RootElement);
+                return document.Deserialize(TypeInfo)!;
+            }
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException)
+        {
+            // The latter is thrown for a string that is not valid Unicode.
+        }
+
+        throw BindingException.Invalid(
+            $"The body is not a valid JSON object. Send an object with the fields {MemberNames}."
+        );
+    }
+
+    private static void ValidateMembers(JsonElement body)
+    {
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var field in body.EnumerateObject())
+        {
+            var member = Array.Find(Members, member => field.NameEquals(member.Name))
+                ?? throw BindingException.Invalid(
+                    $"Unknown field {ClientInputText.QuoteAndTruncate(field.Name)}. Allowed fields: {MemberNames}."
+                );
+            if (!seen.Add(member.Name))
+            {
+                throw BindingException.Invalid($"The field '{member.Name}' is repeated. Send it once.");
+            }
+
+            var isAllowed =
+                field.Value.ValueKind == JsonValueKind.Null ? AllowsNulls : member.Rule.AllowsJson(field.Value);
+            if (!isAllowed)
+            {
+                throw BindingException.InvalidValue(member.Name, field.Value.GetRawText(), member.Rule.Allowed);
+            }
+        }
+
+        if (Array.Find(Members, member => member.IsRequired && !seen.Contains(member.Name)) is { } missing)
+        {
+            throw BindingException.Invalid($"The field '{missing.Name}' is missing. Use {missing.Rule.Allowed}.");
+        }
+    }
+
+    private static Member ToMember(JsonPropertyInfo property) =>
+        new(
+            property.Name,
+            IsRequired: !property.IsOptional(),
+            ValueRule.For(property.PropertyType, property.AttributeProvider)
+                ?? throw new NotSupportedException($"There is no value rule for {typeof(T).Name}.{property.Name}.")
+        );
+
+    private sealed record Member(string Name, bool IsRequired, ValueRule Rule);
+}
+
+/// <summary>Lets a client write an absent member of this body as null. Other bodies reject null.</summary>
+[AttributeUsage(AttributeTargets.Class)]
+internal sealed class AllowsNullMembersAttribute : Attribute;

@@ -1,0 +1,239 @@
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.OpenApi;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.OpenApi;
+using Ordo.Client;
+
+namespace Ordo.Server.Http;
+
+/// <summary>Adds to the generated OpenAPI document what the framework cannot infer from the handlers.</summary>
+internal static class OpenApiSetup
+{
+    private const string BearerScheme = "bearerToken";
+    private const string CertificateScheme = "clientCertificate";
+
+    public static void Configure(OpenApiOptions options)
+    {
+        options.CreateSchemaReferenceId = GetSchemaName;
+        options.AddDocumentTransformer((document, _, _) => Complete(() => DescribeDocument(document)));
+        options.AddOperationTransformer(
+            (operation, context, _) => Complete(() => DescribeOperation(operation, context))
+        );
+        options.AddSchemaTransformer((schema, context, _) => Complete(() => DescribeSchema(schema, context)));
+
+        static Task Complete(Action transform)
+        {
+            transform();
+            return Task.CompletedTask;
+        }
+    }
+
+    /// <summary>
+    /// Adds the tag of a route, which is the path segment after the version, and its error responses.
+    /// </summary>
+    public static void AddMetadata(RouteEndpointBuilder endpoint, RestRoute route)
+    {
+        endpoint.Metadata.Add(new TagsAttribute(endpoint.RoutePattern.RawText!.Split('/')[2]));
+
+        var codes = route.Operations.SelectMany(operation => operation.AllErrors).ToHashSet();
+        if (route.IsWrite)
+        {
+            codes.UnionWith([OrdoErrorCode.BodyTooLarge, OrdoErrorCode.UnsupportedMediaType]);
+        }
+
+        if (route.IgnoresQuery)
+        {
+            codes.Remove(OrdoErrorCode.InvalidRequest);
+        }
+
+        var errors = codes.Order().Select(code => ErrorTable.Get(code)).ToList();
+        errors.AddRange(codes.Order().Where(IsQuotaError).Select(code => ErrorTable.Get(code, ErrorVariant.UserQuota)));
+        errors.AddRange(endpoint.Metadata.OfType<ErrorDefinition>()); // Variants that the route has declared.
+        foreach (var group in errors.GroupBy(error => error.HttpStatus).OrderBy(group => group.Key))
+        {
+            var wireCodes = string.Join(", ", group.Select(error => $"`{error.WireCode}`"));
+            endpoint.Metadata.Add(
+                new ProducesResponseTypeMetadata(group.Key, typeof(Problem), [Problem.ContentType])
+                {
+                    Description = $"Error codes: {wireCodes}.",
+                }
+            );
+        }
+    }
+
+    private static bool IsQuotaError(OrdoErrorCode code) =>
+        ErrorTable.Get(code).WireCode.EndsWith("-quota-exceeded", StringComparison.Ordinal);
+
+    /// <summary>Only the API's own records become shared schemas. All other types are written inline.</summary>
+    private static string? GetSchemaName(JsonTypeInfo type) =>
+        type.Type.Assembly == typeof(OpenApiSetup).Assembly
+            ? OpenApiOptions.CreateDefaultSchemaReferenceId(type)
+            : null;
+
+    private static void DescribeDocument(OpenApiDocument document)
+    {
+        document.Info.Title = "Ordo";
+        document.Info.Version = "v1";
+        document.Info.License = new OpenApiLicense { Name = "Apache-2.0", Identifier = "Apache-2.0" };
+        document.Info.Description =
+            "Ordo is a distributed sequencer and coordination service. Errors are problem details with a `code`. "
+            + "Status 503 means that the request had no effect. Status 504 means that its outcome is unknown, so "
+            + "retry it with the same idempotency key. A cluster without users needs no credentials.";
+        foreach (var server in document.Servers ?? [])
+        {
+            server.Url = server.Url?.TrimEnd('/'); // Clients append paths that start with a slash.
+        }
+
+        document.Components ??= new OpenApiComponents();
+        document.Components.Schemas?.Remove(nameof(IFormFile)); // DescribeContent has replaced all references to it.
+        document.Components.SecuritySchemes = new Dictionary<string, IOpenApiSecurityScheme>
+        {
+            [BearerScheme] = new OpenApiSecurityScheme
+            {
+                Type = SecuritySchemeType.Http,
+                Scheme = "bearer",
+                Description = "The token that 'ordo access grant' has printed.",
+            },
+            [CertificateScheme] = new OpenApiSecurityScheme
+            {
+                Type = SecuritySchemeType.MutualTLS,
+                Description = "A certificate from the cluster's CA whose common name is the name of a user.",
+            },
+        };
+        document.Security =
+        [
+            new() { [new OpenApiSecuritySchemeReference(BearerScheme, document)] = [] },
+            new() { [new OpenApiSecuritySchemeReference(CertificateScheme, document)] = [] },
+        ];
+    }
+
+    private static void DescribeOperation(OpenApiOperation operation, OpenApiOperationTransformerContext context)
+    {
+        var metadata = context.Description.ActionDescriptor.EndpointMetadata;
+        if (metadata.OfType<IAllowAnonymous>().Any())
+        {
+            operation.Security =
+            [
+                [],
+            ];
+        }
+
+        DescribeContent(operation.RequestBody?.Content);
+        foreach (var declared in metadata.OfType<IProducesResponseTypeMetadata>())
+        {
+            var response = operation.Responses![$"{declared.StatusCode}"];
+            response.Description = declared.Description ?? response.Description;
+            DescribeContent(response.Content);
+        }
+
+        if (metadata.OfType<RestRoute>().FirstOrDefault() is not { } route)
+        {
+            return;
+        }
+
+        var permission = route.Operations.Min(called => called.Permission);
+        operation.Description +=
+            permission == StateMachine.Permission.None
+                ? " Any user may call it."
+                : $" It needs at least the `{permission.ToString().ToLowerInvariant()}` permission.";
+        operation.Description = operation.Description.TrimStart();
+
+        var parameters = operation.Parameters ??= [];
+        foreach (var name in parameters.OfType<OpenApiParameter>().Where(parameter => parameter.Name == "name"))
+        {
+            name.Description = "The name, which has 1 to 200 letters, digits, '.', '_', ':' or '-'.";
+        }
+
+        if (route.AcceptsReadLevel)
+        {
+            parameters.Add(
+                new OpenApiParameter
+                {
+                    Name = RestRoute.ReadLevelParameter,
+                    In = ParameterLocation.Query,
+                    Description = "A local read uses this member's state, which can be stale.",
+                    Schema = new OpenApiSchema
+                    {
+                        Type = JsonSchemaType.String,
+                        Enum = [(JsonNode)"linearizable", (JsonNode)"local"],
+                        Default = "linearizable",
+                    },
+                }
+            );
+        }
+
+        if (route.AcceptsSession)
+        {
+            parameters.Add(
+                SessionHeader(SessionHeaders.SessionId, "The client session that deduplicates the request.")
+            );
+            parameters.Add(SessionHeader(SessionHeaders.RequestNumber, "The number of the request in its session."));
+            parameters.Add(
+                SessionHeader(SessionHeaders.LowestAwaited, "The lowest number that still awaits a response.")
+            );
+        }
+    }
+
+    /// <summary>The framework gives all content types of a response the same schema. Only JSON really has it.</summary>
+    private static void DescribeContent(IDictionary<string, OpenApiMediaType>? content)
+    {
+        foreach (
+            var (type, media) in content?.Where(entry => !entry.Key.EndsWith("json", StringComparison.Ordinal)) ?? []
+        )
+        {
+            var isText = type.StartsWith("text/", StringComparison.Ordinal);
+            media.Schema = new OpenApiSchema { Type = JsonSchemaType.String, Format = isText ? null : "binary" };
+        }
+    }
+
+    private static OpenApiParameter SessionHeader(string name, string description) =>
+        new()
+        {
+            Name = name,
+            In = ParameterLocation.Header,
+            Description = description,
+            Schema = new OpenApiSchema
+            {
+                Type = JsonSchemaType.Integer,
+                Format = "int64",
+                Minimum = "1",
+            },
+        };
+
+    private static void DescribeSchema(OpenApiSchema schema, OpenApiSchemaTransformerContext context)
+    {
+        // Requests are strict, but responses may gain fields. By convention, the name of a request ends with "Body".
+        if (context.JsonTypeInfo.Type.Name.EndsWith("Body", StringComparison.Ordinal))
+        {
+            schema.AdditionalPropertiesAllowed = false;
+        }
+
+        if (context.JsonPropertyInfo is not { } member)
+        {
+            return;
+        }
+
+        if (member.AttributeProvider.FindAttribute<UnionAttribute>() is { } union)
+        {
+            schema.Type = union.Types;
+            schema.Items = union.Types.HasFlag(JsonSchemaType.Array)
+                ? new OpenApiSchema { Type = JsonSchemaType.String }
+                : null;
+            schema.Description = $"Use {union.Allowed}.";
+        }
+
+        // In C#, null stands for an absent member. In JSON, such a member is left out.
+        if (member.IsOptional() && member.AssociatedParameter!.DefaultValue is null)
+        {
+            schema.Default = null;
+            if (member.AttributeProvider.FindAttribute<WrittenWithAttribute>() is null)
+            {
+                schema.Type &= ~JsonSchemaType.Null;
+            }
+        }
+    }
+}

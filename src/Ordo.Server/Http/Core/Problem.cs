@@ -1,0 +1,84 @@
+using System.ComponentModel;
+using System.Text.Json.Serialization;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.AspNetCore.WebUtilities;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+[Description("An error, as defined by RFC 9457.")]
+internal sealed class Problem : ProblemDetails
+{
+    public const string ContentType = "application/problem+json";
+
+    [Description("Identifies the error for programs.")]
+    public required string Code { get; init; }
+
+    [Description("With offset-out-of-range: the offset of the newest checkpoint, or 0 if there is none.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Checkpoint { get; init; }
+
+    [Description("With offset-out-of-range: the offset at which reading can continue.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? Next { get; init; }
+
+    [Description("With offset-out-of-range: the cursor at which reading can continue.")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Cursor { get; init; }
+}
+
+/// <summary>Translates errors into responses with the error table.</summary>
+internal static class ProblemResponse
+{
+    /// <summary>The duration of an election, rounded up to whole seconds.</summary>
+    private const string RetryAfterSeconds = "1";
+
+    public static void WriteProblem(this HttpResponse response, OperationError error)
+    {
+        if (MessageEventStream.TryWriteReconnectResponse(response, error))
+        {
+            return;
+        }
+
+        var status = error.Definition.HttpStatus;
+        response.StatusCode = status;
+        if (status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
+        {
+            response.Headers.RetryAfter = RetryAfterSeconds;
+        }
+
+        if (status == StatusCodes.Status401Unauthorized)
+        {
+            response.Headers.WWWAuthenticate = "Bearer";
+        }
+
+        if (error.IsReplayed)
+        {
+            response.Headers[RestHeaders.Repeated] = "true";
+        }
+
+        var resume = error.Resume is null ? null : ResumeResponse.From(error.Resume);
+        var problem = new Problem
+        {
+            Type = "about:blank",
+            Title = ReasonPhrases.GetReasonPhrase(status),
+            Status = status,
+            Detail = error.Message,
+            Code = error.Definition.WireCode,
+            Checkpoint = resume?.Checkpoint,
+            Next = resume?.Next,
+            Cursor = resume?.Cursor,
+        };
+        response.WriteJson(problem, contentType: Problem.ContentType);
+    }
+}
+
+/// <summary>
+/// Also lists the types of parameters and raw bodies, for which the OpenAPI generator needs metadata.
+/// </summary>
+[JsonSerializable(typeof(Problem))]
+[JsonSerializable(typeof(Stream))]
+[JsonSerializable(typeof(bool?))]
+[JsonSerializable(typeof(DateOnly?))]
+internal sealed partial class ProblemJsonContext : JsonSerializerContext;

@@ -1,0 +1,192 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using System.Text.Json;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Client;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+/// <summary>The size limit for all bodies except messages and checkpoints.</summary>
+internal sealed record JsonBodyLimit(int MaxBytes);
+
+/// <summary>Reads request bodies within their size limit and the member's memory limit.</summary>
+/// <remarks>The methods throw a <see cref="BindingException"/> if they reject a body.</remarks>
+internal static class RequestBody
+{
+    private const string NoBodyAllowedMessage = "This request takes no body. Send it without one.";
+
+    /// <summary>Declares that a route reads a body of any type, and enforces a size limit of its own.</summary>
+    /// <remarks>
+    /// Kestrel's limit is lifted, because Kestrel would disconnect a client before it has read the error.
+    /// </remarks>
+    public static RouteHandlerBuilder AcceptsRawBody(this RouteHandlerBuilder route) =>
+        route.WithMetadata(
+            new AcceptsMetadata([], typeof(Stream), isOptional: true),
+            new DisableRequestSizeLimitAttribute()
+        );
+
+    /// <summary>Rejects any body except the empty object, which many libraries send when they have none.</summary>
+    public static async ValueTask RequireEmptyAsync(HttpRequest request)
+    {
+        var body = await ReadAsync(request, maxBytes: null);
+        if (body.IsEmpty || (IsJson(request, body) && IsEmptyObject(body)))
+        {
+            return;
+        }
+
+        throw request.HasJsonContentType()
+            ? BindingException.Invalid(NoBodyAllowedMessage)
+            : UnsupportedMediaType(NoBodyAllowedMessage);
+    }
+
+    /// <summary>Reads a JSON body without parsing it. The result is empty if there is no body.</summary>
+    public static async ValueTask<ReadOnlySequence<byte>> ReadJsonAsync(HttpRequest request)
+    {
+        var body = await ReadAsync(request, maxBytes: null);
+        return body.IsEmpty || IsJson(request, body)
+            ? body
+            : throw UnsupportedMediaType("This request takes JSON. Send it with Content-Type application/json.");
+    }
+
+    /// <summary>
+    /// Reads a whole body. The bytes stay in the server's buffers, and are valid until the request ends.
+    /// </summary>
+    /// <param name="maxBytes">The size limit, or null for the <see cref="JsonBodyLimit"/>.</param>
+    public static async ValueTask<ReadOnlySequence<byte>> ReadAsync(HttpRequest request, int? maxBytes)
+    {
+        if (
+            request.ContentLength == 0
+            || request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }
+        )
+        {
+            return ReadOnlySequence<byte>.Empty;
+        }
+
+        var limit = maxBytes ?? request.HttpContext.RequestServices.GetRequiredService<JsonBodyLimit>().MaxBytes;
+        RequireWithinLimit(request.ContentLength, limit);
+        var isReserved = false;
+        while (true)
+        {
+            var read = await ReadAvailableAsync(request, limit);
+            request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+            RequireWithinLimit(read.Buffer.Length, limit);
+            if (
+                !isReserved
+                && (request.ContentLength ?? read.Buffer.Length) > RequestMemoryLimiter.MaxBytesWithoutReservation
+            )
+            {
+                ReserveUntilRequestEnds(request.HttpContext, request.ContentLength ?? limit);
+                isReserved = true;
+            }
+
+            if (read.IsCompleted)
+            {
+                return read.Buffer;
+            }
+        }
+    }
+
+    /// <summary>
+    /// Reads a long body in parts of equal size, except for the last. An empty body is one empty part.
+    /// </summary>
+    /// <remarks>All parts share one buffer, so a part is valid only until the next one is requested.</remarks>
+    public static async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadPartsAsync(
+        HttpRequest request,
+        int maxBytes,
+        int partBytes
+    )
+    {
+        RequireWithinLimit(request.ContentLength, maxBytes);
+        ReserveUntilRequestEnds(request.HttpContext, partBytes);
+        var part = new byte[partBytes];
+        var (partLength, totalLength, isComplete) = (0, 0L, false);
+        while (!isComplete)
+        {
+            var read = await ReadAvailableAsync(request, maxBytes);
+            var count = (int)Math.Min(read.Buffer.Length, partBytes - partLength);
+            isComplete = read.IsCompleted && count == read.Buffer.Length;
+            read.Buffer.Slice(0, count).CopyTo(part.AsSpan(partLength));
+            request.BodyReader.AdvanceTo(read.Buffer.GetPosition(count));
+            partLength += count;
+            totalLength += count;
+            RequireWithinLimit(totalLength, maxBytes);
+
+            var isLastPart = isComplete && (partLength > 0 || totalLength == 0);
+            if (partLength == partBytes || isLastPart)
+            {
+                yield return part.AsMemory(0, partLength);
+                partLength = 0;
+            }
+        }
+    }
+
+    /// <summary>Accepts a JSON content type, and also an object that <c>curl -d</c> has labeled as a form.</summary>
+    private static bool IsJson(HttpRequest request, in ReadOnlySequence<byte> body) =>
+        request.HasJsonContentType()
+        || (
+            body.FirstSpan is [(byte)'{', ..]
+            && request.ContentType?.StartsWith("application/x-www-form-urlencoded", StringComparison.OrdinalIgnoreCase)
+                == true
+        );
+
+    private static bool IsEmptyObject(in ReadOnlySequence<byte> json)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(json);
+            return document.RootElement.ValueKind == JsonValueKind.Object
+                && document.RootElement.GetPropertyCount() == 0;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    /// <remarks>A body that violates HTTP or ends early is left to Kestrel, which closes the connection.</remarks>
+    private static async ValueTask<ReadResult> ReadAvailableAsync(HttpRequest request, int maxBytes)
+    {
+        try
+        {
+            return await request.BodyReader.ReadAsync();
+        }
+        catch (BadHttpRequestException failure) when (failure.StatusCode == StatusCodes.Status413PayloadTooLarge)
+        {
+            throw TooLarge(maxBytes);
+        }
+        catch (Exception exception)
+            when (exception is OperationCanceledException or (IOException and not BadHttpRequestException))
+        {
+            request.HttpContext.Abort(); // Otherwise Kestrel logs the client's disconnect as an application error.
+            throw;
+        }
+    }
+
+    private static void ReserveUntilRequestEnds(HttpContext context, long bytes)
+    {
+        var memory = context.RequestServices.GetRequiredService<RequestMemoryLimiter>();
+        var reservation = memory.TryReserve(context.GetCaller().User, bytes)
+            ?? throw new BindingException(RequestMemoryLimiter.LimitReachedError);
+        context.Response.RegisterForDispose(reservation);
+    }
+
+    private static void RequireWithinLimit(long? bytes, int maxBytes)
+    {
+        if (bytes > maxBytes)
+        {
+            throw TooLarge(maxBytes);
+        }
+    }
+
+    private static BindingException TooLarge(int maxBytes) =>
+        new(new OperationError(OrdoErrorCode.BodyTooLarge, $"A body must be at most {maxBytes} bytes."));
+
+    private static BindingException UnsupportedMediaType(string message) =>
+        new(new OperationError(OrdoErrorCode.UnsupportedMediaType, message));
+}

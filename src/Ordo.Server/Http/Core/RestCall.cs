@@ -1,0 +1,242 @@
+using System.Buffers;
+using System.Diagnostics;
+using System.Text;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+/// <summary>
+/// A parameter of a route that runs operations for the request, and turns their results into responses.
+/// </summary>
+internal sealed class RestCall(HttpContext context, RestRoute route, OperationCall call)
+{
+    /// <summary>A page of this size occupies the event loop for a fraction of a millisecond.</summary>
+    private const int ListPageSize = 500;
+
+    public HttpRequest Request => context.Request;
+
+    public HttpResponse Response => context.Response;
+
+    /// <summary>The level that <c>?read=</c> asks for.</summary>
+    public ReadLevel ReadLevel => route.AsksForLocalRead(Request) ? ReadLevel.Local : ReadLevel.Linearizable;
+
+    public static ValueTask<RestCall?> BindAsync(HttpContext context)
+    {
+        var call = context.CreateOperationCall(context.RequestServices.GetRequiredService<OperationHost>());
+        return new(new RestCall(context, RestRoute.Find(context)!, call));
+    }
+
+    /// <inheritdoc cref="OperationCall.MeasureReply"/>
+    public void MeasureRepliesWith(Func<IMessage, long> measure) => call.MeasureReply = measure;
+
+    /// <summary>Runs an operation, and responds with JSON.</summary>
+    public async Task<JsonResult<TResponse>> RunAsync<TRequest, TReply, TResponse>(
+        UnaryOperation<TRequest, TReply> operation,
+        TRequest request,
+        Func<TReply, TResponse> toResponse
+    )
+        where TRequest : class
+        where TReply : class
+    {
+        var result = await ExecuteAsync(operation, request);
+        ReportReadLevel(result.Error);
+        return result.IsError ? new(result.Error) : new JsonResult<TResponse>(toResponse(result.Value));
+    }
+
+    /// <summary>Runs an operation, and responds with status 204.</summary>
+    public async Task<NoContentResult> RunAsync<TRequest, TReply>(
+        UnaryOperation<TRequest, TReply> operation,
+        TRequest request
+    )
+        where TRequest : class
+        where TReply : class => new((await ExecuteAsync(operation, request)).Error);
+
+    /// <summary>Runs an operation without responding.</summary>
+    public ValueTask<OperationResult<TReply>> ExecuteAsync<TRequest, TReply>(
+        UnaryOperation<TRequest, TReply> operation,
+        TRequest request
+    )
+        where TRequest : class
+        where TReply : class
+    {
+        RequireDeclared(operation);
+        return operation.ExecuteAsync(request, call);
+    }
+
+    /// <summary>Starts a streaming operation without responding.</summary>
+    public IAsyncEnumerable<OperationResult<TReply>> Stream<TRequest, TReply>(
+        ServerStreamOperation<TRequest, TReply> operation,
+        TRequest request
+    )
+        where TRequest : class
+        where TReply : class
+    {
+        RequireDeclared(operation);
+        return operation.ExecuteAsync(request, call);
+    }
+
+    /// <summary>Runs a list operation repeatedly, until the list or the limit ends.</summary>
+    public async IAsyncEnumerable<OperationResult<IReadOnlyList<TItem>>> ListPagesAsync<TReply, TItem>(
+        UnaryOperation<ListRequest, TReply> operation,
+        string? after,
+        long? limit,
+        Func<TReply, IReadOnlyList<TItem>> getItems,
+        Func<TItem, string> getName
+    )
+        where TReply : class
+    {
+        var request = new ListRequest { After = after ?? "", Level = ReadLevel };
+        for (var remaining = limit ?? long.MaxValue; remaining > 0; remaining -= ListPageSize)
+        {
+            request.Limit = (uint)Math.Min(remaining, ListPageSize);
+            var result = await ExecuteAsync(operation, request);
+            if (result.IsError)
+            {
+                yield return result.Error;
+                yield break;
+            }
+
+            List<TItem> items = [.. getItems(result.Value)];
+            yield return items;
+            if (items.Count < ListPageSize)
+            {
+                yield break;
+            }
+
+            // This member's own state is never older than the first page, whichever level that had.
+            request = new ListRequest { After = getName(items[^1]), Level = ReadLevel.Local };
+        }
+    }
+
+    /// <summary>Sends a long response part by part, so that a slow client holds only one part in memory.</summary>
+    /// <remarks>An error after the first part aborts the response, because its status has already been sent.</remarks>
+    /// <param name="start">Sets the headers, given the first part.</param>
+    /// <returns>Whether all parts were sent.</returns>
+    public async Task<bool> SendPartsAsync<T>(
+        IAsyncEnumerable<OperationResult<T>> parts,
+        Action<T> start,
+        Action<T> write
+    )
+    {
+        var hasStarted = false;
+        try
+        {
+            await foreach (var part in parts)
+            {
+                if (!hasStarted)
+                {
+                    ReportReadLevel(part.Error);
+                    if (part.IsError)
+                    {
+                        Response.WriteProblem(part.Error);
+                        return false;
+                    }
+
+                    start(part.Value);
+                    hasStarted = true;
+                }
+
+                if (part.IsError)
+                {
+                    context.Abort();
+                    return false;
+                }
+
+                write(part.Value);
+                if (
+                    HttpMethods.IsHead(Request.Method)
+                    || !await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, TimeProvider.System)
+                )
+                {
+                    return false;
+                }
+            }
+
+            return true;
+        }
+        catch (OperationCanceledException) when (context.RequestAborted.IsCancellationRequested)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Sends a long list as an object with one member, which is an array.</summary>
+    public async Task SendJsonListAsync<TPart, TItem>(
+        string member,
+        IAsyncEnumerable<OperationResult<TPart>> parts,
+        Func<TPart, IEnumerable<TItem>> getItems,
+        Action<TPart>? setHeaders = null
+    )
+    {
+        var output = Response.BodyWriter;
+        var hasItems = false;
+        if (await SendPartsAsync(parts, Start, Write))
+        {
+            output.Write("]}"u8);
+        }
+
+        void Start(TPart first)
+        {
+            setHeaders?.Invoke(first);
+            Response.ContentType = RestJson.ContentType;
+            Encoding.UTF8.GetBytes($"{{\"{member}\":[", output);
+        }
+
+        void Write(TPart part)
+        {
+            foreach (var item in getItems(part))
+            {
+                output.Write(hasItems ? ","u8 : []);
+                RestJson.Write(output, item);
+                hasItems = true;
+            }
+        }
+    }
+
+    /// <summary>Sets the location of a resource, and status 201 unless the resource existed before.</summary>
+    public void ReportCreated(string location, bool existed = false)
+    {
+        Response.Headers.Location = location;
+        Response.StatusCode = existed ? StatusCodes.Status200OK : StatusCodes.Status201Created;
+    }
+
+    /// <summary>Marks the response if it is the stored result of an idempotency key.</summary>
+    public void ReportReplayed(bool isReplayed)
+    {
+        if (isReplayed)
+        {
+            Response.Headers[RestHeaders.Repeated] = "true";
+        }
+    }
+
+    /// <summary>
+    /// Reports the read level if the state was read. Errors such as "not found" also result from a read.
+    /// </summary>
+    public void ReportReadLevel(OperationError? error)
+    {
+        var wasRead =
+            error?.Definition.HttpStatus
+            is null
+                or StatusCodes.Status404NotFound
+                or StatusCodes.Status409Conflict
+                or StatusCodes.Status410Gone;
+        if (route.AcceptsReadLevel && wasRead)
+        {
+            Response.Headers[RestHeaders.ReadLevel] = ReadLevel == ReadLevel.Local ? "local" : "linearizable";
+        }
+    }
+
+    private void RequireDeclared(Operation operation)
+    {
+        if (!route.Operations.Contains(operation))
+        {
+            throw new UnreachableException(
+                $"The route of {Request.Path} does not declare that it calls {operation.Path}."
+            );
+        }
+    }
+}

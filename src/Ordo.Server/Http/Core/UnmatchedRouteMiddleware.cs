@@ -1,0 +1,58 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Ordo.Client;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+/// <summary>Answers requests with an unknown path (404), or with a method that their path lacks (405).</summary>
+internal static class UnmatchedRouteMiddleware
+{
+    private const string OpenApiHint = "See /openapi/v1.json for the available requests.";
+
+    /// <summary>Must come after routing.</summary>
+    public static void Use(IApplicationBuilder app) =>
+        app.Use(next => context => context.GetEndpoint() is RouteEndpoint ? next(context) : HandleAsync(context, next));
+
+    private static async Task HandleAsync(HttpContext context, RequestDelegate next)
+    {
+        await next(context);
+        var response = context.Response;
+        if (response.HasStarted || response.StatusCode < StatusCodes.Status400BadRequest)
+        {
+            return;
+        }
+
+        if (context.Request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true)
+        {
+            response.StatusCode = StatusCodes.Status200OK;
+            response.ContentType = "application/grpc";
+            response.Headers["grpc-status"] = "12"; // UNIMPLEMENTED
+            response.Headers["grpc-message"] = $"There is no method {context.Request.Path.ToUriComponent()}.";
+            return;
+        }
+
+        var isMethodNotAllowed = response.StatusCode == StatusCodes.Status405MethodNotAllowed;
+        if (
+            isMethodNotAllowed
+            && response.Headers.Allow.ToString().Split(", ").Contains(HttpMethods.Get, StringComparer.Ordinal)
+        )
+        {
+            response.Headers.Allow = $"{response.Headers.Allow}, {HttpMethods.Head}";
+        }
+
+        var code = isMethodNotAllowed ? OrdoErrorCode.MethodNotAllowed : OrdoErrorCode.PathNotFound;
+        response.WriteProblem(
+            new OperationError(code, FormatProblemDetail(context.Request, response, isMethodNotAllowed))
+        );
+    }
+
+    private static string FormatProblemDetail(HttpRequest request, HttpResponse response, bool isMethodNotAllowed) =>
+        (request.Path.HasValue, isMethodNotAllowed) switch
+        {
+            (false, _) => $"{request.Method} is not served without a path. {OpenApiHint}", // CONNECT.
+            (_, true) => $"{request.Path} does not support {request.Method}. Use {response.Headers.Allow}.",
+            _ => $"There is nothing at {request.Path}. {OpenApiHint}",
+        };
+}

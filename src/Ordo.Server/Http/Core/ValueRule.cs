@@ -1,0 +1,102 @@
+using System.ComponentModel.DataAnnotations;
+using System.Globalization;
+using System.Reflection;
+using System.Text.Json;
+using Microsoft.OpenApi;
+
+namespace Ordo.Server.Http;
+
+/// <summary>The values that a parameter or a member of a body allows, derived from its type and attributes.</summary>
+/// <param name="Allowed">Describes the values. It completes the sentence "Use ...".</param>
+/// <param name="AllowsText">Checks the text of a parameter. It is stricter than the framework's conversion.</param>
+/// <param name="AllowsJson">Checks the value of a member.</param>
+internal sealed record ValueRule(string Allowed, Func<string, bool> AllowsText, Func<JsonElement, bool> AllowsJson)
+{
+    /// <summary>Returns null for a type that is not a plain value, such as a service.</summary>
+    public static ValueRule? For(Type declaredType, ICustomAttributeProvider? attributes) =>
+        (Nullable.GetUnderlyingType(declaredType) ?? declaredType) switch
+        {
+            var type when type == typeof(long) => Integer(attributes.FindAttribute<IntegerRangeAttribute>() ?? new(0)),
+            var type when type == typeof(bool) => new(
+                "true or false",
+                text => text is "true" or "false",
+                json => json.ValueKind is JsonValueKind.True or JsonValueKind.False
+            ),
+            var type when type == typeof(DateOnly) => Text("a date such as 2026-12-31", IsDate),
+            var type when type == typeof(string) && attributes.FindAttribute<NotEmptyAttribute>() is not null => Text(
+                "a string that is not empty",
+                text => text.Length > 0
+            ),
+            var type when type == typeof(string) => Text("a string", _ => true),
+            var type when type == typeof(string[]) => Json("an array of strings", IsStringArray),
+            var type when type == typeof(Dictionary<string, long>) => Json("an object of whole numbers", json =>
+                json.ValueKind == JsonValueKind.Object && json.EnumerateObject().All(entry => IsInteger(entry.Value))
+            ),
+            _ when attributes.FindAttribute<UnionAttribute>() is { } union => Json(union.Allowed, union.Matches),
+            _ => null,
+        };
+
+    public static bool TryParseNumber(string? text, out long number) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+
+    public static bool IsDate(string text) =>
+        DateOnly.TryParseExact(text, "yyyy-MM-dd", CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
+
+    public static bool IsInteger(JsonElement json) => json.ValueKind == JsonValueKind.Number && json.TryGetInt64(out _);
+
+    public static bool IsStringArray(JsonElement json) =>
+        json.ValueKind == JsonValueKind.Array && json.EnumerateArray().All(IsString);
+
+    /// <exception cref="InvalidOperationException">The string contains half of a surrogate pair.</exception>
+    public static bool IsString(JsonElement json) =>
+        json.ValueKind == JsonValueKind.String && json.GetString() is not null;
+
+    private static ValueRule Integer(IntegerRangeAttribute range) =>
+        new(
+            $"a whole number from {range.Min} to {range.Max}",
+            text => TryParseNumber(text, out var number) && range.Contains(number),
+            json => IsInteger(json) && range.Contains(json.GetInt64())
+        );
+
+    private static ValueRule Text(string allowed, Func<string, bool> allows) =>
+        new(allowed, allows, json => json.ValueKind == JsonValueKind.String && allows(json.GetString()!));
+
+    private static ValueRule Json(string allowed, Func<JsonElement, bool> allows) => new(allowed, _ => false, allows);
+}
+
+/// <summary>Limits a whole number. Unlike its base class, it represents 64-bit limits exactly.</summary>
+/// <remarks>In protobuf, 0 often means "not set", so an explicit 0 must be rejected before it is translated.</remarks>
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter)]
+internal sealed class IntegerRangeAttribute(long min, long max = long.MaxValue)
+    : RangeAttribute(
+        typeof(long),
+        min.ToString(CultureInfo.InvariantCulture),
+        max.ToString(CultureInfo.InvariantCulture)
+    )
+{
+    public long Min => min;
+
+    public long Max => max;
+
+    public bool Contains(long number) => number >= Min && number <= Max;
+}
+
+/// <summary>Rejects an empty string, which would mean "not set" in protobuf.</summary>
+[AttributeUsage(AttributeTargets.Property | AttributeTargets.Parameter)]
+internal sealed class NotEmptyAttribute() : MinLengthAttribute(1);
+
+/// <summary>Marks a <see cref="JsonElement"/> member that is an integer, a string or an array of strings.</summary>
+/// <param name="types">Which of the three are allowed.</param>
+/// <param name="allowed">Completes the sentence "Use ...".</param>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class UnionAttribute(JsonSchemaType types, string allowed) : Attribute
+{
+    public JsonSchemaType Types => types;
+
+    public string Allowed => allowed;
+
+    public bool Matches(JsonElement json) =>
+        (types.HasFlag(JsonSchemaType.Integer) && ValueRule.IsInteger(json))
+        || (types.HasFlag(JsonSchemaType.String) && ValueRule.IsString(json))
+        || (types.HasFlag(JsonSchemaType.Array) && ValueRule.IsStringArray(json) && json.GetArrayLength() > 0);
+}

@@ -1,0 +1,36 @@
+using System.Globalization;
+
+namespace Ordo.Server.Http;
+
+/// <summary>A position in a topic. Its text is the topic's ID, a hyphen, and the last offset that was read.</summary>
+/// <remarks>
+/// A recreated or restored topic reuses offsets but has a new ID, so the REST API never asks a client to continue from
+/// an offset alone. Pages, messages, events and checkpoints all use this one form, and clients treat it as opaque.
+/// </remarks>
+/// <param name="TopicId">The ID of the topic, or 0 if the client sent a plain offset.</param>
+/// <param name="Next">The offset of the next message.</param>
+internal readonly record struct Cursor(ulong TopicId, long Next)
+{
+    public const string CursorOrOffset = "the cursor of an earlier response, or an offset of at least 1";
+
+    /// <param name="name">The parameter or field, for the error message.</param>
+    public static Cursor Parse(string name, string text) =>
+        TryParse(text) ?? throw BindingException.InvalidValue(name, text, "the cursor of an earlier response");
+
+    /// <inheritdoc cref="Parse"/>
+    public static Cursor ParseCursorOrOffset(string name, string text) =>
+        ValueRule.TryParseNumber(text, out var offset) && offset > 0
+            ? new Cursor(TopicId: 0, offset)
+            : TryParse(text) ?? throw BindingException.InvalidValue(name, text, CursorOrOffset);
+
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TopicId}-{Next - 1}");
+
+    private static Cursor? TryParse(string text) =>
+        text.Split('-') is [var id, var last]
+        && ValueRule.TryParseNumber(id, out var topicId)
+        && topicId > 0
+        && ValueRule.TryParseNumber(last, out var lastOffset)
+        && lastOffset < long.MaxValue
+            ? new Cursor((ulong)topicId, lastOffset + 1)
+            : null;
+}

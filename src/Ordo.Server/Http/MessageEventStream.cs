@@ -1,0 +1,176 @@
+using System.Buffers;
+using System.Text;
+using Microsoft.AspNetCore.Http;
+using Ordo.Protocol.V1;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Http;
+
+/// <summary>Sends a subscription as server-sent events (HTML standard, section 9.2).</summary>
+/// <remarks>
+/// The ID of each event is a cursor, so a browser that reconnects continues after the last message that it received.
+/// The framework's result for server-sent events cannot send comments, or an event that consists of an ID only.
+/// </remarks>
+/// <param name="start">The position that the client asked for.</param>
+/// <param name="onStarted">Receives the error of the first frame, or null, before the headers are sent.</param>
+internal sealed class MessageEventStream(
+    IAsyncEnumerable<OperationResult<MessageFrame>> frames,
+    Cursor start,
+    Action<OperationError?> onStarted,
+    TimeProvider time
+) : IResult
+{
+    public const string ContentType = "text/event-stream";
+
+    /// <summary>About the duration of an election.</summary>
+    private const int ReconnectDelayMs = 1000;
+
+    /// <summary>The standard recommends this interval, so that proxies keep the connection open.</summary>
+    private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
+
+    /// <summary>Whether a request asks for an event stream, on the route that has one.</summary>
+    public static bool IsRequested(HttpContext context) =>
+        RestRoute.Find(context)?.Operations.Contains(MessageOperations.Subscribe) == true
+        && context.Request.Headers.Accept.ToString().Contains(ContentType, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Answers a request for an event stream that failed temporarily with an empty stream.</summary>
+    /// <remarks>
+    /// A browser reconnects after a stream ends, but gives up for good after any status other than 200. The stream has
+    /// no blank line, because that would end an event, and some clients would then forget their last event ID.
+    /// </remarks>
+    /// <returns>False if the error is permanent or the request is not for an event stream.</returns>
+    public static bool TryWriteReconnectResponse(HttpResponse response, OperationError error)
+    {
+        var isTemporary = error.Definition.HttpStatus is StatusCodes.Status429TooManyRequests or >= 500;
+        if (!isTemporary || !IsRequested(response.HttpContext))
+        {
+            return false;
+        }
+
+        WriteHeaders(response);
+        Encoding.UTF8.GetBytes(
+            $"retry: {ReconnectDelayMs}\n: {error.Message.ReplaceLineEndings(" ")}\n",
+            response.BodyWriter
+        );
+        return true;
+    }
+
+    public async Task ExecuteAsync(HttpContext httpContext)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(httpContext.RequestAborted);
+        await using var enumerator = frames.GetAsyncEnumerator(ending.Token);
+        try
+        {
+            if (await enumerator.MoveNextAsync() && TryStart(httpContext, enumerator.Current))
+            {
+                await SendFramesAsync(httpContext, enumerator, ending);
+            }
+        }
+        catch (OperationCanceledException) when (ending.IsCancellationRequested)
+        {
+            // The client has left.
+        }
+    }
+
+    private static void WriteHeaders(HttpResponse response)
+    {
+        response.ContentType = ContentType;
+        response.Headers.CacheControl = "no-store";
+        response.Headers["X-Accel-Buffering"] = "no"; // Without this header, nginx buffers the events.
+    }
+
+    /// <summary>Writes the events of a frame. Returns false if it is an error, which ends the stream.</summary>
+    private static bool TryWriteEvents(IBufferWriter<byte> output, OperationResult<MessageFrame> frame)
+    {
+        if (frame.IsError)
+        {
+            if (frame.Error.Resume is { } resumePoint)
+            {
+                // A client that reconnects with this event's ID continues with the messages that are available.
+                var resume = ResumeResponse.From(resumePoint);
+                WriteEvent(output, $"event: {frame.Error.Definition.WireCode}\nid: {resume.Cursor}\n", resume);
+            }
+
+            return false;
+        }
+
+        foreach (var message in frame.Value.Messages)
+        {
+            var data = MessageResponse.From(frame.Value.TopicId, message);
+            WriteEvent(output, $"id: {data.Cursor}\n", data);
+        }
+
+        return true;
+    }
+
+    private static void WriteEvent<T>(IBufferWriter<byte> output, string fields, T data)
+    {
+        Encoding.ASCII.GetBytes($"{fields}data: ", output);
+        RestJson.Write(output, data);
+        output.Write("\n\n"u8);
+    }
+
+    /// <summary>Starts the response. Returns false if no events follow.</summary>
+    private bool TryStart(HttpContext context, OperationResult<MessageFrame> first)
+    {
+        onStarted(first.Error);
+        if (first.Error is { Resume: null } error)
+        {
+            context.Response.WriteProblem(error);
+            return false;
+        }
+
+        WriteHeaders(context.Response);
+        if (HttpMethods.IsHead(context.Request.Method))
+        {
+            return false;
+        }
+
+        // With this ID, a browser that reconnects before the first message still identifies the topic.
+        if (first.Value is { Messages.Count: 0, TopicId: not 0 } frame && start.TopicId == 0)
+        {
+            Encoding.ASCII.GetBytes($"id: {new Cursor(frame.TopicId, frame.Next)}\n\n", context.Response.BodyWriter);
+        }
+
+        return true;
+    }
+
+    /// <summary>Sends the current frame and all that follow, with a comment whenever the stream is idle.</summary>
+    private async Task SendFramesAsync(
+        HttpContext context,
+        IAsyncEnumerator<OperationResult<MessageFrame>> enumerator,
+        CancellationTokenSource ending
+    )
+    {
+        var output = context.Response.BodyWriter;
+        while (
+            TryWriteEvents(output, enumerator.Current)
+            && await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, time)
+        )
+        {
+            var next = enumerator.MoveNextAsync().AsTask();
+            while (!await CompletesBeforeKeepAliveAsync(next))
+            {
+                output.Write(":\n\n"u8);
+                if (!await SlowClientGuard.FlushOrAbortOnTimeoutAsync(context, time))
+                {
+                    // An enumerator cannot be disposed while it is moving, so end that first.
+                    await ending.CancelAsync();
+                    await next;
+                    return;
+                }
+            }
+
+            if (!await next)
+            {
+                return;
+            }
+        }
+    }
+
+    private async Task<bool> CompletesBeforeKeepAliveAsync(Task next)
+    {
+        await next.WaitAsync(KeepAliveInterval, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return next.IsCompleted;
+    }
+}

@@ -1,0 +1,53 @@
+using System.Diagnostics;
+using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Ordo.Server.Access;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server;
+
+/// <summary>Connects an ASP.NET Core request, whether REST or gRPC, to the operation layer.</summary>
+internal static class HttpContextOperationExtensions
+{
+    public static Caller GetCaller(this HttpContext context) => context.Features.GetRequiredFeature<Caller>();
+
+    /// <summary>Creates the call for a request. It is disposed once the response has been sent.</summary>
+    /// <param name="deadline">The client's deadline in UTC, if it has one.</param>
+    /// <param name="cancellation">Replaces <see cref="HttpContext.RequestAborted"/>.</param>
+    public static OperationCall CreateOperationCall(
+        this HttpContext context,
+        OperationHost host,
+        DateTime? deadline = null,
+        CancellationToken? cancellation = null
+    )
+    {
+        var call = new OperationCall(host, context.GetCaller(), GetConnection(context))
+        {
+            Deadline = deadline ?? DateTime.MaxValue,
+            Cancellation = cancellation ?? context.RequestAborted,
+            Trace = Activity.Current?.Context ?? default,
+        };
+        context.Response.RegisterForDispose(call);
+        return call;
+    }
+
+    private static ClientConnection GetConnection(HttpContext context)
+    {
+        if (context.Features.Get<IConnectionItemsFeature>() is not { } connection)
+        {
+            return new ClientConnection(context.TraceIdentifier); // The test server has no connections.
+        }
+
+        // The streams of an HTTP/2 connection run concurrently, and its items are not thread-safe.
+        lock (connection)
+        {
+            if (!connection.Items.TryGetValue(typeof(ClientConnection), out var item))
+            {
+                connection.Items[typeof(ClientConnection)] = item = new ClientConnection(context.Connection.Id);
+            }
+
+            return (ClientConnection)item!;
+        }
+    }
+}

@@ -1,0 +1,165 @@
+using System.Diagnostics;
+using System.Runtime.CompilerServices;
+using System.Threading.Channels;
+using Google.Protobuf;
+using Ordo.Protocol.V1;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Takes backups, and lifts the fences that a restore leaves.</summary>
+internal static class BackupOperations
+{
+    /// <summary>Backups are limited to 25 MB/s. An unthrottled backup reduces ID throughput by about a third.</summary>
+    private const double MaxBytesPerMs = 25_000;
+
+    private const int MaxChunkBytes = 64 * 1024;
+
+    public static readonly ServerStreamOperation<BackupRequest, BackupChunk> Backup = new(
+        Cluster.Descriptor,
+        nameof(Backup),
+        Permission.Admin
+    )
+    {
+        Target = _ => "",
+        Level = request => request.Level,
+        Run = StreamBackupAsync,
+    };
+
+    public static readonly ReadOperation<ListRequest, ListFencesReply> ListFences = new(
+        Cluster.Descriptor,
+        nameof(ListFences),
+        Permission.Admin
+    )
+    {
+        Target = _ => "",
+        Level = request => request.Level,
+        Validate = request => ValidateList(request, "sequence"),
+        Read = ReadFences,
+    };
+
+    public static readonly CommandOperation<ReleaseFenceRequest, ReleaseFenceReply> ReleaseFence = new(
+        Cluster.Descriptor,
+        nameof(ReleaseFence)
+    )
+    {
+        // To the command, an empty name means everything. A client must not ask for that by omitting the name.
+        Validate = request => request.All ? null : ResourceNameRules.Validate(request.Name),
+        ToCommand = request => new ReleaseFenceCommand(request.Name, request.AboveId, request.Advance)
+        {
+            LastUsedNumbers = [.. request.AboveNumbers],
+            AllowNewNamesOrPeriods = request.AllowNew,
+            IsSequenceNeverUsed = request.NeverUsed,
+        },
+        Session = request => request.Session,
+        Errors =
+        [
+            SequenceNotFound,
+            SequenceExhausted,
+            ConfigurationMismatch,
+            FencedAfterRestore,
+            NotARegister,
+            NumberRequired,
+            NumberAmbiguous,
+            PeriodNotFound,
+            SequenceQuotaExceeded,
+            RegisterQuotaExceeded,
+        ],
+    };
+
+    private static async IAsyncEnumerable<OperationResult<BackupChunk>> StreamBackupAsync(
+        BackupRequest request,
+        OperationCall call,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var snapshot = await call.ReadAsync<StateSnapshot>(Permission.Admin, "", request.Level, state =>
+            state.CreateSnapshot()
+        );
+        if (snapshot.IsError)
+        {
+            yield return snapshot.Error;
+            yield break;
+        }
+
+        // A snapshot is written by one blocking call, so it gets its own thread and hands its chunks over.
+        var chunks = Channel.CreateBounded<BackupChunk>(capacity: 1);
+        var clusterId = call.Member.ClusterId;
+        _ = Task.Factory.StartNew(
+            () => WriteBackup(clusterId, snapshot.Value, chunks.Writer),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+        try
+        {
+            await foreach (var chunk in chunks.Reader.ReadAllAsync(cancellation))
+            {
+                yield return chunk;
+            }
+        }
+        finally
+        {
+            chunks.Writer.TryComplete(); // If the client has left, this makes the thread's next write fail.
+        }
+    }
+
+    private static void WriteBackup(Guid clusterId, StateSnapshot snapshot, ChannelWriter<BackupChunk> chunks)
+    {
+        var (startedAt, sentBytes) = (Stopwatch.GetTimestamp(), 0L);
+        try
+        {
+            BackupFile.Write(clusterId, snapshot, Send);
+            chunks.TryComplete();
+        }
+#pragma warning disable CA1031 // The reader of the channel receives the exception, unless it has already left.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            chunks.TryComplete(failure);
+        }
+
+        void Send(ReadOnlySpan<byte> bytes)
+        {
+            for (var start = 0; start < bytes.Length; start += MaxChunkBytes)
+            {
+                var data = ByteString.CopyFrom(bytes.Slice(start, Math.Min(MaxChunkBytes, bytes.Length - start)));
+                sentBytes += data.Length;
+                var aheadMs = (sentBytes / MaxBytesPerMs) - Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds;
+                if (aheadMs >= 1)
+                {
+                    Thread.Sleep((int)aheadMs);
+                }
+
+                chunks.WriteAsync(new BackupChunk { Data = data }).AsTask().GetAwaiter().GetResult();
+            }
+        }
+    }
+
+    private static OperationResult<ListFencesReply> ReadFences(ListRequest request, IStateView state)
+    {
+        var fences = state.Sequences.ListActiveRestoreFences();
+        var page = fences
+            .Where(fence => string.CompareOrdinal(fence.SequenceName, request.After) > 0)
+            .GroupBy(fence => fence.SequenceName)
+            .Take(GetPageSize(request))
+            .SelectMany(fencesOfSequence => fencesOfSequence);
+        return new ListFencesReply
+        {
+            Fences = { page.Select(ToFence) },
+            NewNames = fences is [{ SequenceName: "" } newNames, ..] ? ToFence(newNames) : null,
+        };
+    }
+
+    private static Fence ToFence(RestoreFence fence) =>
+        new()
+        {
+            Sequence = fence.SequenceName,
+            PeriodStart = RegisterOperations.FormatDate(fence.PeriodStartDate),
+            NeedsLastNumber = fence.State == RestoreFenceState.Inherited,
+            BackupTimeMs = fence.BackupTimeMs,
+        };
+}

@@ -1,0 +1,237 @@
+using Ordo.Primitives;
+using Ordo.Protocol.V1;
+using Ordo.Replication;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using Member = Ordo.Protocol.V1.Member;
+using MemberChange = Ordo.Protocol.V1.ChangeMembersRequest.ChangeOneofCase;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Reports the status and quotas of the cluster, and changes its leader and members.</summary>
+internal static class ClusterOperations
+{
+    /// <summary>Any user may see the status. It is a local read, because it matters most without a quorum.</summary>
+    public static readonly ActionOperation<DescribeRequest, DescribeReply> Describe = new(
+        Cluster.Descriptor,
+        nameof(Describe),
+        Permission.None
+    )
+    {
+        Target = _ => "",
+        Level = _ => ReadLevel.Local,
+        Run = (_, call) => DescribeAsync(call),
+    };
+
+    public static readonly ActionOperation<TransferLeaderRequest, TransferLeaderReply> TransferLeader = new(
+        Cluster.Descriptor,
+        nameof(TransferLeader),
+        Permission.Admin
+    )
+    {
+        Target = _ => "",
+        Run = TransferLeaderAsync,
+        Errors = [Rejected, NotLeader, LeaderTransferFailed],
+    };
+
+    public static readonly ActionOperation<ChangeMembersRequest, ChangeMembersReply> ChangeMembers = new(
+        Cluster.Descriptor,
+        nameof(ChangeMembers),
+        Permission.Admin
+    )
+    {
+        Target = _ => "",
+        Validate = ValidateChange,
+        Run = ChangeMembersAsync,
+        Errors = [Rejected, OutcomeUnknown],
+    };
+
+    public static readonly ReadOperation<ListQuotasRequest, ListQuotasReply> ListQuotas = new(
+        Cluster.Descriptor,
+        nameof(ListQuotas),
+        Permission.Admin
+    )
+    {
+        Target = _ => "",
+        Level = request => request.Level,
+        Read = (_, state) => new ListQuotasReply { Quotas = { GetQuotas(state) } },
+    };
+
+    private static async Task<OperationResult<DescribeReply>> DescribeAsync(OperationCall call)
+    {
+        var cluster = await call.Member.GetClusterStatusAsync();
+        return new DescribeReply
+        {
+            Leader = (uint)(cluster.LeaderId ?? 0),
+            Term = cluster.Term,
+            ResponderId = (uint)call.Member.Id,
+            ClusterId = cluster.Id?.ToString() ?? "",
+            Backend = new Backend
+            {
+                Name = cluster.Backend.Name,
+                Endpoints = { cluster.Backend.Endpoints },
+                Healthy = cluster.Backend.IsHealthy,
+                Detail = cluster.Backend.Detail,
+            },
+            Members =
+            {
+                cluster.Members.Select(member => new Member
+                {
+                    Id = (uint)member.Id,
+                    Role = member.Role,
+                    Voter = member.IsVoter,
+                    Applied = member.AppliedIndex,
+                    Address = member.ApiAddress,
+                    Version = member.SoftwareVersion,
+                }),
+            },
+        };
+    }
+
+    private static async Task<OperationResult<TransferLeaderReply>> TransferLeaderAsync(
+        TransferLeaderRequest request,
+        OperationCall call
+    )
+    {
+        var members = (await call.Member.GetClusterStatusAsync()).Members.Select(member => (uint)member.Id).ToList();
+        if (request.To != 0 && !members.Contains(request.To))
+        {
+            return OperationError.Invalid(
+                $"There is no member {request.To}; the cluster has {string.Join(", ", members)}."
+            );
+        }
+
+        if (await call.Caller.CatchUpAndCheckPermissionAsync(Permission.Admin, "", call.Timeout) is { } denial)
+        {
+            return denial;
+        }
+
+        if (call.Member.LeaderTransferRejection is { } rejection)
+        {
+            return new OperationError(Rejected, rejection);
+        }
+
+        int? target = request.To == 0 ? null : (int)request.To;
+        if (await call.Member.TransferLeaderAsync(target) is not { } leader)
+        {
+            return new OperationError(
+                NotLeader,
+                "This member is not the leader. Send the request to the leader, which 'ordo cluster status' shows."
+            );
+        }
+
+        if (leader == target || (target is null && leader != call.Member.Id))
+        {
+            return new TransferLeaderReply { Leader = (uint)leader };
+        }
+
+        var cause = target is null
+            ? "No other member has taken over, because no voter is reachable and up to date."
+            : $"Member {target} has not taken over, because it is unreachable, not a voter, or too far behind.";
+        return new OperationError(LeaderTransferFailed, $"{cause} Member {leader} leads.");
+    }
+
+    private static string? ValidateChange(ChangeMembersRequest request)
+    {
+        if (request.ChangeCase == MemberChange.None)
+        {
+            return "The request contains no change. Add, promote, remove or replace one member.";
+        }
+
+        if (GetAddressToAdd(request) is { } address)
+        {
+            return MemberAddress.TryParse(address) is null
+                ? $"Invalid address {ClientInputText.QuoteAndTruncate(address)}. Use the HOST:PORT of the peer port."
+                : null;
+        }
+
+        var id = GetMemberToChange(request);
+        return id is > 0 and <= MemberId.MaxValue ? null : $"Invalid member ID {id}. Use 1 to {MemberId.MaxValue}.";
+    }
+
+    private static string? GetAddressToAdd(ChangeMembersRequest request) =>
+        request.ChangeCase switch
+        {
+            MemberChange.Add => request.Add,
+            MemberChange.AddLearner => request.AddLearner,
+            _ => null,
+        };
+
+    private static uint GetMemberToChange(ChangeMembersRequest request) =>
+        request.ChangeCase switch
+        {
+            MemberChange.Promote => request.Promote,
+            MemberChange.Remove => request.Remove,
+            _ => request.Replace,
+        };
+
+    private static async Task<OperationResult<ChangeMembersReply>> ChangeMembersAsync(
+        ChangeMembersRequest request,
+        OperationCall call
+    )
+    {
+        // Authorize against the current users before this member dials an address. The leader checks the principal
+        // again when it proposes the change. That is enough if this member knows no users, and the client then gets the
+        // precise reason if there is no quorum.
+        var caller = call.Caller;
+        if (
+            caller.User is not null
+            && await caller.CatchUpAndCheckPermissionAsync(Permission.Admin, "", call.Timeout) is { } denial
+        )
+        {
+            return denial;
+        }
+
+        var id = (int)GetMemberToChange(request);
+        Failure? failure;
+        if (GetAddressToAdd(request) is { } address)
+        {
+            (id, failure) = await call.Member.AddMemberAsync(
+                caller.Principal,
+                address,
+                isLearner: request.HasAddLearner,
+                call.Timeout
+            );
+        }
+        else
+        {
+            MembershipChange change = request.ChangeCase switch
+            {
+                MemberChange.Promote => new MembershipChange.PromoteLearner(id),
+                MemberChange.Remove => new MembershipChange.RemoveMember(id),
+                _ => new MembershipChange.ReplaceMember(id),
+            };
+            failure = await call.Member.ChangeMembershipAsync(caller.Principal, change, call.Timeout);
+        }
+
+        return failure is null ? new ChangeMembersReply { Member = (uint)id } : OperationError.From(failure.Value);
+    }
+
+    private static IEnumerable<Quota> GetQuotas(IStateView state)
+    {
+        var quotas = state.Quotas;
+        var resources = Enum.GetValues<QuotaResource>();
+        var ofCluster = resources.Select(resource =>
+            ToQuota("", resource, quotas.GetUsage(resource), quotas.GetLimit(resource))
+        );
+        var ofUsers =
+            from user in state.AccessControl.Users
+            from resource in resources
+            let used = quotas.GetUsage(resource, user)
+            where used != default
+            select ToQuota(user.Name, resource, used, quotas.GetLimit(resource, user));
+        return ofCluster.Concat(ofUsers);
+    }
+
+    private static Quota ToQuota(string user, QuotaResource resource, QuotaUsage used, QuotaUsage limit) =>
+        new()
+        {
+            User = user,
+            Resource = resource.ToString().ToLowerInvariant(),
+            Count = used.RecordCount,
+            MaxCount = limit.RecordCount,
+            Bytes = used.MemoryBytes,
+            MaxBytes = limit.MemoryBytes,
+        };
+}

@@ -1,0 +1,392 @@
+using System.Diagnostics;
+using Ordo.Client;
+using Ordo.Server.Access;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>
+/// Turns the state machine's rejections into errors. Each message states the cause, and then what to do.
+/// </summary>
+internal static class CommandErrors
+{
+    public static OperationError FromResult(in CommandResult result, Command command)
+    {
+        var name = command.TargetName;
+        var number = (command as VoidNumberCommand)?.FormattedNumberOrId ?? "";
+        var error = Create(result, command, name, number);
+        return result.IsReplayedByIdempotencyKey ? error with { IsReplayed = true } : error;
+    }
+
+    /// <param name="number">The number that the read asked for, or empty.</param>
+    public static OperationError FromRegisterRead(CommandStatus status, string name, string number) =>
+        Create(CommandResult.FromStatus(status), command: null, name, number);
+
+    public static OperationError SequenceNotFound(string name) =>
+        new(OrdoErrorCode.SequenceNotFound, $"There is no sequence '{name}'.");
+
+    public static OperationError TopicNotFound(string name) =>
+        new(OrdoErrorCode.TopicNotFound, $"There is no topic '{name}'.");
+
+    public static OperationError KeyNotFound(string name, string key) =>
+        new(OrdoErrorCode.IdempotencyKeyNotFound, $"The sequence '{name}' holds no key '{key}'.");
+
+    /// <summary>Returns the error for a request whose numbers have been voided since they were issued.</summary>
+    public static OperationError NumbersVoided(in IssuedRange range)
+    {
+        var numbers = range.Template switch
+        {
+            null => "a number that is",
+            var template when range.First == range.Last => $"{template.Format(range.First)}, which is",
+            var template => $"{template.Format(range.First)} to {template.Format(range.Last)}, some of which are",
+        };
+        return new(
+            OrdoErrorCode.NumberVoided,
+            $"This request received {numbers} now void. If the document exists, request a number with a new key."
+        );
+    }
+
+    public static OperationError OffsetOutOfRange(TopicPage page, string topic)
+    {
+        var cause = page.CursorError switch
+        {
+            CursorError.TopicIdMismatch =>
+                $"The topic '{topic}' was recreated or restored after this cursor was issued.",
+            CursorError.BeyondEnd =>
+                $"The offset is beyond the end of the topic '{topic}', which may have been recreated or restored.",
+            CursorError.UnknownConsumer =>
+                $"The topic '{topic}' does not know this consumer and may have been recreated. To start a new consumer "
+                    + "at an offset, store that offset first.",
+            _ => $"The topic '{topic}' no longer has these messages.",
+        };
+        var action =
+            page.CheckpointOffset > 0
+                ? $"Load the checkpoint at offset {page.CheckpointOffset}, and continue"
+                : "Continue";
+        return new(OrdoErrorCode.OffsetOutOfRange, $"{cause} {action} from offset {page.NextCursor.NextOffset}.")
+        {
+            Resume = new ResumePoint(page.CheckpointOffset, page.TopicId, page.NextCursor.NextOffset),
+        };
+    }
+
+    /// <param name="current">The sequence as it is now, if that is known.</param>
+    public static string DescribeExhaustion(string name, int count, SequenceState? current)
+    {
+        var message = $"The sequence '{name}' cannot issue {FormatIdCount(count)} without exceeding {long.MaxValue}.";
+
+        // A stored rejection can be replayed after the sequence was recreated, when enough IDs are left again.
+        var remaining = ((Int128)long.MaxValue - current?.LastId) / current?.Step;
+        return remaining < count ? $"{message} It has {FormatIdCount((long)remaining.Value)} left." : message;
+    }
+
+    // The switch has no default arm, so a status without an error is a compile error (CS8509). CS8524 only concerns
+    // integers that are not members of the enum.
+#pragma warning disable CS8524
+    /// <param name="command">The rejected command, or null for a read.</param>
+    private static OperationError Create(in CommandResult result, Command? command, string name, string number) =>
+        result.Status switch
+        {
+            CommandStatus.None or CommandStatus.Ok => throw new UnreachableException(
+                $"{result.Status} is not an error."
+            ),
+            CommandStatus.FeatureLevelTooLow => OperationError.Unavailable(
+                "The cluster has not enabled this feature yet. Retry in a moment."
+            ),
+            CommandStatus.QuotaExceeded => Quota(result.GetPayload<ExceededQuota>(), command, name),
+            CommandStatus.ConfigurationMismatch => new(
+                OrdoErrorCode.ConfigurationMismatch,
+                DescribeMismatch(result, command, name)
+            ),
+
+            // Users.
+            CommandStatus.Unauthenticated => Caller.UnauthenticatedError,
+            CommandStatus.Forbidden => Forbidden(command!),
+            CommandStatus.UserNotFound => new(
+                OrdoErrorCode.UserNotFound,
+                $"There is no user '{((SetAccessCommand)command!).UserName}'."
+            ),
+            CommandStatus.NoAdminRemaining => new(
+                OrdoErrorCode.LastAdmin,
+                "No user would have the admin permission on all names. Grant it to another user first."
+            ),
+            CommandStatus.UserLimitExceeded => new(
+                OrdoErrorCode.UserLimitExceeded,
+                "The cluster has the maximum number of users. Revoke one first."
+            ),
+
+            // Client sessions and idempotency keys.
+            CommandStatus.SessionNotFound when command is CloseSessionCommand close => new(
+                OrdoErrorCode.SessionNotFound,
+                $"There is no session {close.SessionId}.",
+                ErrorVariant.ClosingSession
+            ),
+            CommandStatus.SessionNotFound => new(
+                OrdoErrorCode.SessionNotFound,
+                "The session was closed, was idle for 24 hours, or belongs to another user. Open a new one."
+            ),
+            CommandStatus.SessionWindowExceeded => new(
+                OrdoErrorCode.SessionWindowExceeded,
+                $"A request number must be less than {SessionRequestId.RequestWindowSize} above the lowest pending "
+                    + "one. Wait for earlier responses first."
+            ),
+            CommandStatus.ResponseDiscarded => new(
+                OrdoErrorCode.ResponseDiscarded,
+                "The client has already acknowledged this request number, so its response is no longer stored."
+            ),
+            CommandStatus.RequestNumberReused => new(
+                OrdoErrorCode.RequestNumberReused,
+                "The session used this request number for another request. Repeat that request as it was, or use the "
+                    + "next number."
+            ),
+            CommandStatus.IdempotencyKeyReused => new(
+                OrdoErrorCode.IdempotencyKeyReused,
+                "This key was used for another request. Repeat that request as it was, or use a new key."
+            ),
+
+            // Sequences.
+            CommandStatus.SequenceNotFound when command is ReleaseFenceCommand => new(
+                OrdoErrorCode.SequenceNotFound,
+                $"There is no sequence '{name}'. Create it with the settings that it had, and then state its last "
+                    + "number. It stays fenced until then."
+            ),
+            CommandStatus.SequenceNotFound => SequenceNotFound(name),
+            CommandStatus.SequenceRemoved => SequenceRemoved(name, result.GetPayload<RemovedSequence>().NextId),
+            CommandStatus.SequenceExhausted => new(OrdoErrorCode.SequenceExhausted, DescribeExhaustion(command, name)),
+            CommandStatus.FencedAfterRestore => new(
+                OrdoErrorCode.FencedAfterRestore,
+                DescribeFence(result, command, name)
+            ),
+            CommandStatus.LastNumberRequired => new(
+                OrdoErrorCode.FencedAfterRestore,
+                $"'{name}' may have issued numbers that this release does not cover, so it stays fenced. State its "
+                    + $"last number with {FormatRelease(name)}. For a period that never issued any, state its number with "
+                    + $"the ID 0. If the whole sequence never issued any, use --never-used {name}."
+            ),
+            CommandStatus.SequenceAlreadyUsed => new(
+                OrdoErrorCode.ConfigurationMismatch,
+                $"'{name}' has issued numbers. State the last one with {FormatRelease(name)}."
+            ),
+
+            // Registers.
+            CommandStatus.RegisterNotFound => new(
+                OrdoErrorCode.NotARegister,
+                $"The sequence '{name}' has no format, so it issues plain IDs. Omit the date, or create another "
+                    + "sequence with a format."
+            ),
+            CommandStatus.DateRequired => new(
+                OrdoErrorCode.DateMissing,
+                $"'{name}' issues document numbers, which need the date of the document. Send date=2026-12-31, or use "
+                    + "--date with 'ordo next'."
+            ),
+            CommandStatus.PeriodClosed => new(
+                OrdoErrorCode.PeriodClosed,
+                $"The period of this date was closed on {FormatDay(result.GetPayload<ClosedPeriod>().ClosedAtMs)}. "
+                    + "Use a date in an open period."
+            ),
+            CommandStatus.PeriodNotFound => new(
+                OrdoErrorCode.PeriodNotFound,
+                $"'{name}' has no such period. See 'ordo seq show {name}'."
+            ),
+            CommandStatus.NumberAlreadyVoided => AlreadyVoided(result.GetPayload<VoidedNumber>()),
+            CommandStatus.NumberVoided => NumbersVoided(IssuedRange.From(result)),
+            CommandStatus.FormattedNumberRequired => new(
+                OrdoErrorCode.NumberRequired,
+                $"'{name}' has a format. State the last number of each period in use as it is printed, such as "
+                    + "INV-2026-00017. If the format changed after the backup, set it again first."
+            ),
+            CommandStatus.NumberNotFound => new(
+                OrdoErrorCode.NumberNotFound,
+                $"'{name}' has issued no number {ClientInputText.QuoteAndTruncate(number)}."
+            ),
+            CommandStatus.NumberAmbiguous => new(
+                OrdoErrorCode.NumberAmbiguous,
+                $"Several periods of '{name}' have issued the ID {number}. Use the number as it is printed."
+            ),
+            CommandStatus.NumberArchived => new(
+                OrdoErrorCode.NumberArchived,
+                $"{ClientInputText.QuoteAndTruncate(number)} is archived. Look it up or annotate it in the archive."
+            ),
+            CommandStatus.RegisterNotEmpty => new(
+                OrdoErrorCode.RegisterNotEmpty,
+                $"The register of '{name}' has numbers that are not archived. Archive them first with "
+                    + $"'ordo seq register {name} --archive FILE'."
+            ),
+            CommandStatus.RegisterChanged => new(
+                OrdoErrorCode.RegisterChanged,
+                "The register has changed since it was read. Read or archive it again."
+            ),
+            CommandStatus.InvalidFormat => OperationError.Invalid(
+                "A format must contain {id} once, and must distinguish its periods: {yyyy} for years, also {MM} for "
+                    + "months, and also {dd} for days. An example is INV-{yyyy}-{id:00000}."
+            ),
+            CommandStatus.FormatConflict => new(
+                OrdoErrorCode.FormatConflict,
+                $"With this format, two numbers of '{name}' could have the same text. Choose a format that differs "
+                    + "more, for example in its letters."
+            ),
+            CommandStatus.FormatImmutable => new(
+                OrdoErrorCode.FormatImmutable,
+                $"A new format applies from the next period, but the numbers of '{name}' never restart."
+            ),
+
+            // Topics.
+            CommandStatus.TopicNotFound => TopicNotFound(name),
+            CommandStatus.TopicReplaced => new(
+                OrdoErrorCode.TopicNotFound,
+                $"The cursor belongs to a topic '{name}' that was since removed, recreated or restored. Read the "
+                    + "topic again to get a current cursor."
+            ),
+            CommandStatus.MessageNotFound => new(
+                OrdoErrorCode.MessageNotFound,
+                "The message was trimmed, or has not been published yet."
+            ),
+            CommandStatus.ConsumerNotFound => new(
+                OrdoErrorCode.ConsumerNotFound,
+                $"The topic '{name}' has no consumer '{((SetConsumerOffsetCommand)command!).ConsumerName}'."
+            ),
+            CommandStatus.OffsetBeyondEnd => new(
+                OrdoErrorCode.MessageNotFound,
+                $"Offset {((SetConsumerOffsetCommand)command!).NextOffset} is beyond the end of the topic '{name}'. "
+                    + "Move the consumer no further than the offset that the next message will get."
+            ),
+            CommandStatus.OffsetMismatch => new(
+                OrdoErrorCode.OffsetMismatch,
+                $"The next offset of the topic '{name}' is {result.GetPayload<NextTopicOffset>().NextOffset}, which is "
+                    + "not the expected one. Nothing was published. Read the new messages, and try again."
+            ),
+            CommandStatus.MessageAlreadyApplied => new(
+                OrdoErrorCode.CheckpointOutdated,
+                "A checkpoint covers this message, so a replica has applied it. Deploy a version that can apply it "
+                    + "to all replicas."
+            ),
+            CommandStatus.CheckpointOutdated => new(
+                OrdoErrorCode.CheckpointOutdated,
+                "There is a newer checkpoint. Load that one."
+            ),
+            CommandStatus.CheckpointIncomplete => new(
+                OrdoErrorCode.CheckpointIncomplete,
+                "Another upload of a checkpoint has started. Save this checkpoint again if it is still needed."
+            ),
+        };
+
+    private static OrdoErrorCode GetQuotaErrorCode(QuotaResource resource) =>
+        resource switch
+        {
+            QuotaResource.Registers => OrdoErrorCode.RegisterQuotaExceeded,
+            QuotaResource.Keys => OrdoErrorCode.KeyQuotaExceeded,
+            QuotaResource.Sequences => OrdoErrorCode.SequenceQuotaExceeded,
+            QuotaResource.Sessions => OrdoErrorCode.SessionQuotaExceeded,
+            QuotaResource.Responses => OrdoErrorCode.ResponseQuotaExceeded,
+            QuotaResource.Topics or QuotaResource.Consumers or QuotaResource.Messages =>
+                OrdoErrorCode.TopicQuotaExceeded,
+        };
+#pragma warning restore CS8524
+
+    private static OperationError AlreadyVoided(VoidedNumber number) =>
+        new(
+            OrdoErrorCode.NumberVoided,
+            $"{number.Template.Format(number.Id)} was already voided on {FormatDay(number.VoidedAtMs)}."
+        );
+
+    private static OperationError Forbidden(Command command)
+    {
+        // Declaring what already exists needs only the write permission. Creating or changing it needs admin.
+        var isDeclaration = command is CreateSequenceCommand or CreateRegisterCommand or SetTopicCommand;
+        return Caller.CreateForbiddenError(
+            "The user",
+            isDeclaration ? Permission.Admin : command.RequiredPermission,
+            command.TargetName
+        );
+    }
+
+    private static OperationError Quota(ExceededQuota exceeded, Command? command, string name)
+    {
+        var resource = exceeded.Resource;
+        var code = GetQuotaErrorCode(resource);
+        if (resource == QuotaResource.Registers && command is ReleaseFenceCommand)
+        {
+            return new(
+                code,
+                "The quota for registers does not allow a line for every number up to this one. Check the number for "
+                    + $"typos, or archive the register with 'ordo seq register {name} --archive FILE'.",
+                ErrorVariant.ReleasingFence
+            );
+        }
+
+        var advice = QuotaAdvice.GetAdviceText(resource);
+        var quota = $"quota for {resource.ToString().ToLowerInvariant()} is exhausted. {advice}";
+        return exceeded.Scope == QuotaScope.User
+            ? new(
+                code,
+                $"This user's {quota} An admin can repeat the user's 'ordo access grant' with --keep-token and a "
+                    + "higher --quota.",
+                ErrorVariant.UserQuota
+            )
+            : new(code, $"The cluster's {quota} See 'ordo cluster quotas'.");
+    }
+
+    /// <param name="nextId">The ID that would have been next, or <see cref="long.MaxValue"/> if none was left.</param>
+    private static OperationError SequenceRemoved(string name, long nextId)
+    {
+        var hint = nextId == long.MaxValue ? "" : $" To continue where it ended, use start {nextId} and the same step.";
+        return new(OrdoErrorCode.SequenceRemoved, $"The sequence '{name}' was removed. Create it again.{hint}");
+    }
+
+    private static string DescribeExhaustion(Command? command, string name) =>
+        command switch
+        {
+            NextIdsCommand next => DescribeExhaustion(name, next.Count, current: null),
+            ReleaseFenceCommand => $"A sequence would exceed {long.MaxValue}. Nothing was released.",
+            _ => $"'{name}' cannot issue that many numbers in this period.",
+        };
+
+    private static string DescribeMismatch(in CommandResult result, Command? command, string name)
+    {
+        if (command is TopicCommand)
+        {
+            return $"The topic '{name}' exists with other limits. Update them, or omit them.";
+        }
+
+        if (command is CreateRegisterCommand)
+        {
+            return $"The sequence '{name}' exists with another format, period, start or key retention. See "
+                + $"'ordo seq show {name}'.";
+        }
+
+        var settings = result.GetPayload<SequenceSettings>();
+        return settings.Template is { } template
+            ? $"The sequence '{name}' exists with a format, and issues numbers such as {template.Format(1)}."
+            : $"The sequence '{name}' exists with start {settings.StartId}, step {settings.Step} and a key retention "
+                + $"of {settings.KeyRetentionMs} ms.";
+    }
+
+    private static string DescribeFence(in CommandResult result, Command? command, string name)
+    {
+        var release = FormatRelease(name);
+        var period = result.Payload as FencedPeriod;
+        var backupTime = UnixTime.ToUtc(period?.BackupTimeMs ?? result.GetPayload<FencedSequence>().BackupTimeMs);
+        var cause =
+            $"The cluster was restored from a backup of {backupTime:yyyy-MM-dd HH:mm:ss} UTC. It does not know which "
+            + $"numbers of '{name}' were issued after that, or which keys were used.";
+        if (period is { Template: var template })
+        {
+            return $"{cause} Find the last number in use in the period of {template.DocumentDateText}, and run "
+                + $"{release} with it as it is printed. If that period issued nothing after the backup, use "
+                + $"{template.Format(Math.Max(period.LastId, 0))}. For future periods, see "
+                + "--allow-new-periods.";
+        }
+
+        return command is IssueNumbersCommand
+            ? $"{cause} Create the sequence with its format, and run {release} with the last number of each period "
+                + "in use."
+            : $"{cause} Find the last ID in use, and run 'ordo seq release --above {name}=ID'. For a name that was "
+                + "never used, see --never-used and --allow-new-names.";
+    }
+
+    private static string FormatRelease(string name) => $"'ordo seq release --above {name}=NUMBER'";
+
+    private static string FormatDay(long unixMs) => $"{UnixTime.ToUtc(unixMs):yyyy-MM-dd}";
+
+    private static string FormatIdCount(long count) => count == 1 ? "1 ID" : $"{count} IDs";
+}

@@ -1,0 +1,141 @@
+using System.Diagnostics;
+using Google.Protobuf;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Access;
+using Ordo.Server.Runtime;
+using Ordo.StateMachine;
+using ReadLevel = Ordo.Protocol.V1.ReadLevel;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>What all calls through one front end share.</summary>
+/// <param name="RequestTimeout">The longest time that a call waits for one command or read.</param>
+/// <param name="Memory">Limits the memory of large replies, or null if replies are not buffered for a network.</param>
+/// <param name="Stopping">Canceled just before the member stops, which ends all streams.</param>
+internal sealed record OperationHost(
+    MemberHost Member,
+    TimeSpan RequestTimeout,
+    RequestMemoryLimiter? Memory,
+    CancellationToken Stopping
+);
+
+/// <summary>Identifies a client connection. All calls on the same connection share one instance.</summary>
+internal sealed class ClientConnection(string id)
+{
+    public string Id => id;
+}
+
+/// <summary>One call of an operation, independent of its transport.</summary>
+/// <remarks>The front end disposes the call after it has sent the reply, which releases the reply's memory.</remarks>
+internal sealed class OperationCall(OperationHost host, Caller caller, ClientConnection connection) : IDisposable
+{
+    private IDisposable? _memoryReservation;
+
+    public OperationHost Host => host;
+
+    public MemberHost Member => host.Member;
+
+    public Caller Caller => caller;
+
+    public ClientConnection Connection => connection;
+
+    /// <summary>The client's deadline in UTC, or <see cref="DateTime.MaxValue"/> if it has none.</summary>
+    public DateTime Deadline { get; init; } = DateTime.MaxValue;
+
+    /// <summary>Canceled when the client abandons the call. A command that was already submitted continues.</summary>
+    public CancellationToken Cancellation { get; init; }
+
+    public ActivityContext Trace { get; init; }
+
+    /// <summary>Returns how many bytes the front end needs to send a reply.</summary>
+    public Func<IMessage, long> MeasureReply { get; set; } = static reply => reply.CalculateSize();
+
+    /// <summary>How long the next command or read may take.</summary>
+    public TimeSpan Timeout =>
+        TimeSpan.FromTicks(Math.Clamp((Deadline - DateTime.UtcNow).Ticks, 0, host.RequestTimeout.Ticks));
+
+    /// <summary>Validates and submits a command, and waits until this member has applied it.</summary>
+    /// <remarks>The state machine authorizes the caller when it applies the command.</remarks>
+    public async ValueTask<OperationResult<CommandResult>> SubmitAsync(Command command, SessionRequest? session = null)
+    {
+        SessionRequestId? requestId = session is null
+            ? null
+            : new SessionRequestId(session.SessionId, session.Number, session.LowestPending);
+        var completion = new CommandCompletionSource();
+        if (Member.TrySubmit(completion, caller.Principal, command, requestId, Timeout, Trace) is { } violation)
+        {
+            return OperationError.Invalid(violation);
+        }
+
+        var (result, failure, _) = await completion.Task;
+        if (failure is not null)
+        {
+            return OperationError.From(failure.Value);
+        }
+
+        return result.Status == CommandStatus.Ok ? result : CommandErrors.FromResult(result, command);
+    }
+
+    /// <summary>Reads the state, and then checks a permission against users that are at least as new.</summary>
+    /// <param name="read">Runs on the event loop, so it must be quick.</param>
+    public async ValueTask<OperationResult<T>> ReadAsync<T>(
+        Permission permission,
+        string name,
+        ReadLevel level,
+        Func<IStateView, OperationResult<T>> read
+    )
+    {
+        var outcome = await Member.ReadAsync(read, level == ReadLevel.Local && caller.MayReadStaleState, Timeout);
+        if (caller.CheckPermission(permission, name) is { } denial)
+        {
+            return denial;
+        }
+
+        return outcome.Failure is { } failure ? OperationError.From(failure) : outcome.Value;
+    }
+
+    /// <summary>Reads this member's state without authorization, to continue after an authorized read.</summary>
+    /// <remarks>The state is never older than what the call has already read or changed.</remarks>
+    public async ValueTask<OperationResult<T>> ReadAgainAsync<T>(Func<IStateView, OperationResult<T>> read)
+    {
+        var outcome = await Member.ReadAsync(read, local: true, Timeout);
+        return outcome.Failure is { } failure ? OperationError.From(failure) : outcome.Value;
+    }
+
+    /// <summary>Reads the reply to a command that this call has applied.</summary>
+    public async ValueTask<OperationResult<T>> ReadAfterCommandAsync<T>(Func<IStateView, OperationResult<T>> read)
+    {
+        var result = await ReadAgainAsync(read);
+
+        // "Unavailable" would tell the client that nothing happened.
+        return result.Error is { Code: OrdoErrorCode.Unavailable } error
+            ? new OperationError(
+                OrdoErrorCode.OutcomeUnknown,
+                $"The change was applied, but its result could not be read. {error.Message}"
+            )
+            : result;
+    }
+
+    /// <summary>
+    /// Reserves memory for a reply until the call is disposed. Returns an error if there is too little.
+    /// </summary>
+    public OperationError? ReserveMemory(IMessage reply)
+    {
+        var bytes = MeasureReply(reply);
+        if (host.Memory is null || bytes <= RequestMemoryLimiter.MaxBytesWithoutReservation)
+        {
+            return null;
+        }
+
+        _memoryReservation?.Dispose();
+        _memoryReservation = host.Memory.TryReserve(caller.User, bytes);
+        return _memoryReservation is null ? RequestMemoryLimiter.LimitReachedError : null;
+    }
+
+    /// <summary>Waits until memory is reserved for one reply of a stream. Returns null if it needs none.</summary>
+    public ValueTask<IDisposable?> WaitForMemoryAsync(IMessage reply, CancellationToken cancellation) =>
+        host.Memory?.WaitAndReserveAsync(caller, MeasureReply(reply), cancellation) ?? default;
+
+    public void Dispose() => Interlocked.Exchange(ref _memoryReservation, null)?.Dispose();
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics.CodeAnalysis;
+using Ordo.Client;
+using Ordo.Replication;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>An expected failure of an operation. Front ends translate it with the <see cref="ErrorTable"/>.</summary>
+/// <param name="Message">States the cause, and then what to do.</param>
+internal sealed record OperationError(OrdoErrorCode Code, string Message, ErrorVariant Variant = ErrorVariant.Default)
+{
+    public static OperationError MemberStopping { get; } =
+        Unavailable("This member is stopping. Send the request to another member.");
+
+    public ErrorDefinition Definition => ErrorTable.Get(Code, Variant);
+
+    /// <summary>Where the reader can continue after <see cref="OrdoErrorCode.OffsetOutOfRange"/>.</summary>
+    public ResumePoint? Resume { get; init; }
+
+    /// <summary>Whether this is the result that an earlier request with the same idempotency key received.</summary>
+    public bool IsReplayed { get; init; }
+
+    public static OperationError Invalid(string message) => new(OrdoErrorCode.InvalidRequest, message);
+
+    public static OperationError Unavailable(string message) => new(OrdoErrorCode.Unavailable, message);
+
+    /// <summary>Converts the reason why the member has no result for a request.</summary>
+    public static OperationError From(in Failure failure) =>
+        failure.Kind switch
+        {
+            FailureKind.Unavailable => Unavailable(failure.Reason),
+            FailureKind.Rejected => new(OrdoErrorCode.Rejected, failure.Reason),
+            _ => new(OrdoErrorCode.OutcomeUnknown, failure.Reason),
+        };
+}
+
+/// <summary>Where a reader can continue after its cursor was rejected.</summary>
+/// <param name="CheckpointOffset">The offset of the newest checkpoint, or 0 if there is none.</param>
+/// <param name="NextOffset">The offset to read after loading that checkpoint.</param>
+internal sealed record ResumePoint(long CheckpointOffset, ulong TopicId, long NextOffset);
+
+/// <summary>Either a value or an <see cref="OperationError"/>. Both convert to it implicitly.</summary>
+internal readonly struct OperationResult<T>
+{
+    private OperationResult(T? value, OperationError? error) => (Value, Error) = (value, error);
+
+    public T? Value { get; }
+
+    public OperationError? Error { get; }
+
+    [MemberNotNullWhen(true, nameof(Error))]
+    [MemberNotNullWhen(false, nameof(Value))]
+    public bool IsError => Error is not null;
+
+    public static implicit operator OperationResult<T>(T value) => new(value, error: null);
+
+    public static implicit operator OperationResult<T>(OperationError error) => new(default, error);
+}

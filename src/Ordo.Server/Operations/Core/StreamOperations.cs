@@ -1,0 +1,120 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf.Reflection;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>An operation with one request and a stream of replies.</summary>
+internal sealed class ServerStreamOperation<TRequest, TReply>(
+    ServiceDescriptor service,
+    string name,
+    Permission permission
+) : Operation<TRequest>(service, name)
+    where TRequest : class
+    where TReply : class
+{
+    /// <summary>Returns the name on which the permission is needed. An empty name stands for all names.</summary>
+    public required Func<TRequest, string> Target { get; init; }
+
+    /// <summary>
+    /// Produces the replies. Its first read must be <see cref="OperationCall.ReadAsync"/>, which authorizes the caller.
+    /// It is not resumed after it yields an error.
+    /// </summary>
+    public required Func<
+        TRequest,
+        OperationCall,
+        CancellationToken,
+        IAsyncEnumerable<OperationResult<TReply>>
+    > Run { get; init; }
+
+    public override Permission Permission => permission;
+
+    public override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
+
+    /// <summary>Returns the replies. An error is always the last element.</summary>
+    /// <remarks>
+    /// Send each reply before asking for the next one. A slow client then holds only one reply in memory.
+    /// </remarks>
+    /// <exception cref="OperationCanceledException">The call or the enumeration was canceled.</exception>
+    public async IAsyncEnumerable<OperationResult<TReply>> ExecuteAsync(
+        TRequest request,
+        OperationCall call,
+        [EnumeratorCancellation] CancellationToken cancellation = default
+    )
+    {
+        var target = Target(request);
+        if (await AdmitAsync(request, call, permission, target) is { } rejection)
+        {
+            yield return rejection;
+            yield break;
+        }
+
+        var stopping = call.Host.Stopping;
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, call.Cancellation, stopping);
+        await using var replies = Run(request, call, ending.Token).GetAsyncEnumerator(ending.Token);
+        while (await ReadNextAsync(replies, stopping) is { } result)
+        {
+            // A stream can outlast the permission that admitted it.
+            if (await call.Caller.CheckPermissionCatchingUpIfDeniedAsync(permission, target) is { } denial)
+            {
+                result = denial;
+            }
+
+            yield return result;
+            if (result.IsError)
+            {
+                yield break;
+            }
+        }
+    }
+
+    private static async ValueTask<OperationResult<TReply>?> ReadNextAsync(
+        IAsyncEnumerator<OperationResult<TReply>> replies,
+        CancellationToken stopping
+    )
+    {
+        try
+        {
+            return await replies.MoveNextAsync() ? replies.Current : default(OperationResult<TReply>?);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            return OperationError.MemberStopping;
+        }
+    }
+}
+
+/// <summary>An operation with a stream in each direction.</summary>
+/// <param name="permission">The permission on all names that a caller needs to open the stream.</param>
+internal sealed class DuplexOperation<TRequest, TReply>(ServiceDescriptor service, string name, Permission permission)
+    : Operation(service, name)
+    where TRequest : class
+    where TReply : class
+{
+    /// <summary>Serves the stream. Returns the error that ends it, or null if it ends normally.</summary>
+    public required Func<IDuplexStream<TRequest, TReply>, OperationCall, Task<OperationError?>> Run { get; init; }
+
+    public override Permission Permission => permission;
+
+    public override bool SupportsLocalReads => false;
+
+    public override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
+
+    /// <exception cref="OperationCanceledException">The call was canceled.</exception>
+    public async Task<OperationError?> ExecuteAsync(IDuplexStream<TRequest, TReply> stream, OperationCall call) =>
+        await call.Caller.AdmitAsync(permission, "", isLocalRead: false) ?? await Run(stream, call);
+}
+
+/// <summary>The transport of a <see cref="DuplexOperation{TRequest, TReply}"/>.</summary>
+internal interface IDuplexStream<TRequest, in TReply>
+    where TRequest : class
+{
+    /// <summary>Returns the next request, or null after the last one.</summary>
+    ValueTask<TRequest?> ReadAsync();
+
+    /// <summary>Sends a reply, and waits while the client is not reading. Do not change the reply afterward.</summary>
+    Task WriteAsync(TReply reply, CancellationToken cancellation);
+
+    /// <summary>Makes a pending read return or throw, without aborting the call.</summary>
+    void CancelPendingRead();
+}

@@ -1,0 +1,128 @@
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>An operation with one request and one reply.</summary>
+internal abstract class UnaryOperation<TRequest, TReply>(ServiceDescriptor service, string name)
+    : Operation<TRequest>(service, name)
+    where TRequest : class
+    where TReply : class
+{
+    public abstract ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call);
+
+    public sealed override void Accept(IOperationVisitor visitor) => visitor.Visit(this);
+}
+
+/// <summary>Submits one command. The command defines the permission and validates its fields.</summary>
+internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor service, string name)
+    : UnaryOperation<TRequest, TReply>(service, name)
+    where TRequest : class, new()
+    where TReply : class, new()
+{
+    /// <summary>Creates the command. It runs before validation, so it must accept any request.</summary>
+    public required Func<TRequest, Command> ToCommand { get; init; }
+
+    /// <summary>Returns the request's place in a client session, if it has one.</summary>
+    public required Func<TRequest, SessionRequest?> Session { get; init; }
+
+    /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>
+    public Func<TRequest, CommandResult, TReply> ToReply { get; init; } = static (_, _) => new TReply();
+
+    /// <summary>Completes the reply from the state after the command, if the result alone is not enough.</summary>
+    public Func<TRequest, TReply, IStateView, OperationResult<TReply>>? CompleteReply { get; init; }
+
+    /// <summary>Replaces the message of one error with a more precise one, based on the current state.</summary>
+    public (OrdoErrorCode Code, Func<TRequest, IStateView, string> GetMessage)? ExplainError { get; init; }
+
+    public override Permission Permission => ToCommand(new TRequest()).RequiredPermission;
+
+    public override async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
+    {
+        var command = ToCommand(request);
+        if (await AdmitAsync(request, call, command.RequiredPermission, command.TargetName) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var result = await call.SubmitAsync(command, Session(request));
+        if (result.IsError)
+        {
+            return await ExplainAsync(result.Error, request, call);
+        }
+
+        var reply = ToReply(request, result.Value);
+        return CompleteReply is null ? reply : await CompleteAsync(request, reply, call);
+    }
+
+    private ValueTask<OperationResult<TReply>> CompleteAsync(TRequest request, TReply reply, OperationCall call) =>
+        call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state));
+
+    private async ValueTask<OperationError> ExplainAsync(OperationError error, TRequest request, OperationCall call)
+    {
+        if (ExplainError is not var (code, getMessage) || code != error.Code)
+        {
+            return error;
+        }
+
+        var message = await call.ReadAgainAsync<string>(state => getMessage(request, state));
+        return message.IsError ? error : error with { Message = message.Value };
+    }
+}
+
+/// <summary>Reads the state once.</summary>
+internal sealed class ReadOperation<TRequest, TReply>(ServiceDescriptor service, string name, Permission permission)
+    : UnaryOperation<TRequest, TReply>(service, name)
+    where TRequest : class
+    where TReply : class, IMessage
+{
+    /// <summary>Returns the name on which the permission is needed. An empty name stands for all names.</summary>
+    public required Func<TRequest, string> Target { get; init; }
+
+    /// <summary>Creates the reply. It runs on the event loop, so it must be quick.</summary>
+    public required Func<TRequest, IStateView, OperationResult<TReply>> Read { get; init; }
+
+    /// <summary>Whether the reply carries bulk data, which counts against the member's memory limit.</summary>
+    public bool ReservesMemory { get; init; }
+
+    public override Permission Permission => permission;
+
+    public override async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call)
+    {
+        var target = Target(request);
+        if (await AdmitAsync(request, call, permission, target) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var result = await call.ReadAsync(permission, target, GetLevel(request), state => Read(request, state));
+        return ReservesMemory && !result.IsError && call.ReserveMemory(result.Value) is { } busy ? busy : result;
+    }
+}
+
+/// <summary>Acts on the member itself, or combines several reads and commands.</summary>
+internal sealed class ActionOperation<TRequest, TReply>(ServiceDescriptor service, string name, Permission permission)
+    : UnaryOperation<TRequest, TReply>(service, name)
+    where TRequest : class
+    where TReply : class
+{
+    /// <summary>Returns the name on which the permission is needed. An empty name stands for all names.</summary>
+    public required Func<TRequest, string> Target { get; init; }
+
+    /// <summary>
+    /// Runs once the caller has passed the early permission check. <see cref="OperationCall.ReadAsync"/> and
+    /// <see cref="OperationCall.SubmitAsync"/> make the final decision themselves. Before any other effect, call
+    /// <see cref="Access.Caller.CatchUpAndCheckPermissionAsync"/>.
+    /// </summary>
+    public required Func<TRequest, OperationCall, Task<OperationResult<TReply>>> Run { get; init; }
+
+    public override Permission Permission => permission;
+
+    public override async ValueTask<OperationResult<TReply>> ExecuteAsync(TRequest request, OperationCall call) =>
+        await AdmitAsync(request, call, permission, Target(request)) is { } rejection
+            ? rejection
+            : await Run(request, call);
+}

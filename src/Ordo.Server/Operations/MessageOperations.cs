@@ -1,0 +1,230 @@
+using System.Runtime.CompilerServices;
+using Google.Protobuf;
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Publishes and reads the messages of topics.</summary>
+internal static class MessageOperations
+{
+    /// <summary>Proxies tend to drop a connection that is silent for longer than this.</summary>
+    public const int MaxWaitMs = 5 * 60 * 1000;
+
+    public static readonly CommandOperation<PublishRequest, PublishReply> Publish = new(
+        Topics.Descriptor,
+        nameof(Publish)
+    )
+    {
+        ToCommand = request =>
+            ToPublishCommand(
+                request.Topic,
+                ToContents(request.Publication),
+                request.MustExist,
+                request.Key,
+                request.HasExpectOffset ? request.ExpectOffset : null
+            ),
+        Session = request => request.Session,
+        ToReply = (_, result) => IssuedRange.From(result).ToPublishReply(),
+        Errors = [TopicNotFound, OffsetMismatch, IdempotencyKeyReused, KeyQuotaExceeded, TopicQuotaExceeded],
+    };
+
+    /// <inheritdoc cref="SequenceOperations.NextStream"/>
+    public static readonly DuplexOperation<NextFrame, NextReplyFrame> PublishStream = new(
+        Topics.Descriptor,
+        nameof(PublishStream),
+        Permission.None
+    )
+    {
+        Run = RequestStream.RunAsync,
+    };
+
+    public static readonly ActionOperation<ReadMessagesRequest, MessageFrame> Read = new(
+        Topics.Descriptor,
+        nameof(Read),
+        Permission.Read
+    )
+    {
+        Target = request => request.Topic,
+        Level = request => request.Level,
+        Validate = request =>
+            request.WaitMs > MaxWaitMs
+                ? $"Invalid wait of {request.WaitMs} ms. Use at most {MaxWaitMs} ms."
+                : MessageRead.From(request).Validate(),
+        Run = ReadAsync,
+        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown],
+    };
+
+    public static readonly ServerStreamOperation<SubscribeRequest, MessageFrame> Subscribe = new(
+        Topics.Descriptor,
+        nameof(Subscribe),
+        Permission.Read
+    )
+    {
+        Target = request => request.Topic,
+        Level = request => request.Level,
+        Validate = request => MessageRead.From(request).Validate(),
+        Run = SubscribeAsync,
+        Errors = [TopicNotFound, OffsetOutOfRange, TopicQuotaExceeded, OutcomeUnknown],
+    };
+
+    public static readonly CommandOperation<SkipRequest, SkipReply> Skip = new(Topics.Descriptor, nameof(Skip))
+    {
+        ToCommand = request => new SkipMessageCommand(request.Topic, request.Offset, request.TopicId),
+        Session = request => request.Session,
+        Errors = [TopicNotFound, MessageNotFound, CheckpointOutdated],
+    };
+
+    public static PublishCommand ToPublishCommand(NextItem item) =>
+        ToPublishCommand(
+            item.Name,
+            item.Message is { } message ? [ToContent(message)] : ToContents(item.Publication),
+            item.MustExist,
+            item.Key,
+            item.HasExpectOffset ? item.ExpectOffset : null
+        );
+
+    private static PublishCommand ToPublishCommand(
+        string topic,
+        MessageContent[] messages,
+        bool mustExist,
+        string key,
+        long? expectedOffset
+    ) => new(topic, messages, CreateIfMissing: !mustExist, NullIfEmpty(key), expectedOffset);
+
+    private static MessageContent[] ToContents(Publication? publication) =>
+        publication is null ? [] : [.. publication.Messages.Select(ToContent)];
+
+    private static MessageContent ToContent(NewMessage message) => new(message.Data.Memory, message.Type);
+
+    private static async Task<OperationResult<MessageFrame>> ReadAsync(ReadMessagesRequest request, OperationCall call)
+    {
+        var read = MessageRead.From(request);
+        var start = await read.StartAsync(call);
+        if (start.IsError)
+        {
+            return start.Error;
+        }
+
+        var (cursor, page, _) = start.Value;
+        var frame = page is null
+            ? await WaitForMessagesAsync(read, cursor, request.WaitMs, call)
+            : ToFrame(page, read.Topic);
+
+        // The wait can outlast the permission that admitted it.
+        if (call.Caller.CheckPermission(Permission.Read, read.Topic) is { } denial)
+        {
+            return denial;
+        }
+
+        return !frame.IsError && call.ReserveMemory(frame.Value) is { } busy ? busy : frame;
+    }
+
+    /// <summary>Waits at the end of a topic. Returns an empty frame if no message arrives in time.</summary>
+    private static async Task<OperationResult<MessageFrame>> WaitForMessagesAsync(
+        MessageRead read,
+        TopicCursor cursor,
+        uint waitMs,
+        OperationCall call
+    )
+    {
+        if (waitMs == 0)
+        {
+            return ToEmptyFrame(cursor);
+        }
+
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
+        timeout.CancelAfter(TimeSpan.FromMilliseconds(waitMs));
+        try
+        {
+            var reader = new TopicReader(call.Member, read.Topic, cursor, call.Timeout, hasRead: true);
+            var outcome = await reader.WaitForNextPageAsync(timeout.Token, read.Limit);
+            return outcome.Failure is { } failure ? OperationError.From(failure) : ToFrame(outcome.Value!, read.Topic);
+        }
+        catch (OperationCanceledException)
+        {
+            return ToEmptyFrame(cursor);
+        }
+    }
+
+    private static async IAsyncEnumerable<OperationResult<MessageFrame>> SubscribeAsync(
+        SubscribeRequest request,
+        OperationCall call,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var read = MessageRead.From(request);
+        var start = await read.StartAsync(call);
+        if (start.IsError)
+        {
+            yield return start.Error;
+            yield break;
+        }
+
+        var (cursor, page, _) = start.Value;
+        if (page is { Kind: TopicPageKind.TopicNotFound } && request.WaitForTopic && cursor.IsAtStartWithoutTopicId)
+        {
+            page = null;
+        }
+
+        if (page is null && request.ConfirmStart)
+        {
+            yield return ToEmptyFrame(cursor);
+        }
+        else if (page is null && request.Next == 0 && read.Consumer is null)
+        {
+            // No offset was requested or announced. Start with whichever message is the oldest once there is one, even
+            // if retention has trimmed others by then.
+            cursor = cursor with { NextOffset = 0 };
+        }
+
+        var reader = new TopicReader(call.Member, read.Topic, page?.NextCursor ?? cursor, call.Timeout, hasRead: true)
+        {
+            WaitsForTopicCreation = request.WaitForTopic,
+        };
+        while (true)
+        {
+            if (page is not null)
+            {
+                var frame = ToFrame(page, read.Topic);
+                using var memory = frame.IsError ? null : await call.WaitForMemoryAsync(frame.Value, cancellation);
+                yield return frame;
+            }
+
+            var outcome = await reader.WaitForNextPageAsync(cancellation);
+            page = outcome.Value;
+            if (outcome.Failure is { } failure)
+            {
+                yield return OperationError.From(failure);
+            }
+        }
+    }
+
+    private static MessageFrame ToEmptyFrame(TopicCursor cursor) =>
+        new() { TopicId = cursor.TopicId, Next = cursor.NextOffset };
+
+    private static OperationResult<MessageFrame> ToFrame(TopicPage page, string topic) =>
+        page.Kind switch
+        {
+            TopicPageKind.TopicNotFound => CommandErrors.TopicNotFound(topic),
+            TopicPageKind.OffsetOutOfRange => CommandErrors.OffsetOutOfRange(page, topic),
+            _ => new MessageFrame
+            {
+                TopicId = page.TopicId,
+                Messages = { page.Messages.Select(ToMessage) },
+                Next = page.NextCursor.NextOffset,
+            },
+        };
+
+    private static Message ToMessage(StoredMessage message) =>
+        new()
+        {
+            Offset = message.Offset,
+            TimeMs = message.PublishedAtMs,
+            Type = message.ContentType,
+            Data = UnsafeByteOperations.UnsafeWrap(message.Data), // The state never overwrites a stored message.
+            Skipped = message.IsSkippedByReplicas,
+        };
+}

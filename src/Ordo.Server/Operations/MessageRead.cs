@@ -1,0 +1,101 @@
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>
+/// The first step of reading a page or subscribing: finding the start, and storing a consumer's offset.
+/// </summary>
+/// <param name="Cursor">The requested start. Offset 0 means the consumer's offset, or else the oldest message.</param>
+internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Consumer, int Limit, ReadLevel Level)
+{
+    public static MessageRead From(ReadMessagesRequest request) =>
+        new(
+            request.Topic,
+            new TopicCursor(request.TopicId, request.Next),
+            RequestFields.NullIfEmpty(request.Consumer),
+            request.Limit == 0 ? int.MaxValue : RequestFields.ToInt32(request.Limit),
+            request.Level
+        );
+
+    public static MessageRead From(SubscribeRequest request) =>
+        new(
+            request.Topic,
+            new TopicCursor(request.TopicId, request.Next),
+            RequestFields.NullIfEmpty(request.Consumer),
+            Limit: int.MaxValue,
+            request.Level
+        );
+
+    public string? Validate() =>
+        TopicRules.ValidateName(Topic)
+        ?? (Cursor.NextOffset == 0 ? null : TopicRules.ValidateOffset(Cursor.NextOffset))
+        ?? (Consumer is null ? null : TopicRules.ValidateConsumerName(Consumer));
+
+    /// <summary>Authorizes the caller, reads the first page, and creates the consumer or stores its offset.</summary>
+    public async Task<OperationResult<Start>> StartAsync(OperationCall call)
+    {
+        var start = await call.ReadAsync(Permission.Read, Topic, Level, FindStart);
+        if (Level == ReadLevel.Local && MayBeAheadOfMember(start.Value?.Page))
+        {
+            // The cursor may come from a member that is ahead of this one, so only the current state can reject it.
+            start = await call.ReadAsync(Permission.Read, Topic, ReadLevel.Linearizable, FindStart);
+        }
+
+        if (start.IsError || Consumer is null)
+        {
+            return start;
+        }
+
+        // A rejected cursor must not be stored, or the consumer would never notice the messages that it has missed.
+        var (cursor, page, isNewConsumer) = start.Value;
+        var isRejected = page is { Kind: not TopicPageKind.Messages };
+        if (isRejected || (Cursor.NextOffset == 0 && !isNewConsumer))
+        {
+            return start;
+        }
+
+        var stored = await call.SubmitAsync(
+            new SetConsumerOffsetCommand(Topic, Consumer, cursor.NextOffset, TopicId: cursor.TopicId)
+        );
+        return stored.IsError ? stored.Error : start;
+    }
+
+    private bool MayBeAheadOfMember(TopicPage? page) =>
+        !Cursor.IsAtStartWithoutTopicId
+        && page
+            is { Kind: TopicPageKind.TopicNotFound }
+                or { CursorError: CursorError.TopicIdMismatch or CursorError.BeyondEnd or CursorError.UnknownConsumer };
+
+    private OperationResult<Start> FindStart(IStateView state)
+    {
+        var cursor = state.Topics.BindCursorToTopicId(Topic, Cursor);
+        var topic = cursor.NextOffset == 0 || Consumer is not null ? state.Topics.Find(Topic) : null;
+        long storedOffset = 0;
+        var isNewConsumer =
+            Consumer is not null && topic?.NextOffsetByConsumer.TryGetValue(Consumer, out storedOffset) == false;
+        if (cursor.NextOffset == 0 && topic is not null)
+        {
+            cursor = cursor with { NextOffset = storedOffset > 0 ? storedOffset : topic.FirstRetainedOffset };
+        }
+
+        var page = state.Topics.ReadPage(Topic, cursor, Limit);
+
+        // A plain offset does not identify its topic, but the consumer does, because it is removed with the topic.
+        var wouldSkip = isNewConsumer && Cursor.TopicId == 0 && Cursor.NextOffset > topic!.FirstRetainedOffset;
+        if (wouldSkip && page is null or { Kind: TopicPageKind.Messages })
+        {
+            page = new TopicPage(TopicPageKind.OffsetOutOfRange, topic!.Id, [])
+            {
+                NextCursor = new TopicCursor(topic.Id, topic.FirstRetainedOffset),
+                CursorError = CursorError.UnknownConsumer,
+            };
+        }
+
+        return new Start(cursor, page, isNewConsumer);
+    }
+
+    /// <summary>Where a read starts, and what is there.</summary>
+    /// <param name="Page">The first page, or null if the cursor is at the end of the topic.</param>
+    internal sealed record Start(TopicCursor Cursor, TopicPage? Page, bool IsNewConsumer);
+}

@@ -1,0 +1,250 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Issues formatted numbers, and reads and maintains the register that records them.</summary>
+internal static class RegisterOperations
+{
+    /// <summary>A page of this size occupies the event loop for a fraction of a millisecond.</summary>
+    private const int LinesPerPage = 500;
+
+    public static readonly CommandOperation<CreateRegisterRequest, Sequence> Create = new(
+        Registers.Descriptor,
+        nameof(Create)
+    )
+    {
+        ToCommand = request => new CreateRegisterCommand(
+            request.Name,
+            request.Format,
+            PeriodRule.Parse(NullIfEmpty(request.Period), NullIfEmpty(request.YearStart)),
+            request.Chronological,
+            request.Start,
+            NullIfZero(request.KeyRetentionMs),
+            request.PeriodStartIds.Count == 0 ? null : request.PeriodStartIds.ToDictionary()
+        ),
+        Session = request => request.Session,
+        ToReply = (request, result) =>
+            SequenceOperations.ToSequence(request.Name, result.GetPayload<SequenceSettings>()),
+        CompleteReply = (_, reply, state) => AddDetails(reply, state),
+        Errors = [ConfigurationMismatch, SequenceQuotaExceeded, RegisterQuotaExceeded],
+    };
+
+    public static readonly CommandOperation<IssueRequest, NextReply> Issue = new(Registers.Descriptor, nameof(Issue))
+    {
+        ToCommand = request => ToIssueCommand(request.Name, request.Issue, request.Key),
+        Session = request => request.Session,
+        ToReply = (_, result) => IssuedRange.From(result).ToNextReply(),
+        Errors =
+        [
+            SequenceNotFound,
+            NotARegister,
+            SequenceRemoved,
+            SequenceExhausted,
+            FencedAfterRestore,
+            PeriodClosed,
+            NumberVoided,
+            IdempotencyKeyReused,
+            KeyQuotaExceeded,
+            RegisterQuotaExceeded,
+        ],
+    };
+
+    public static readonly CommandOperation<VoidRequest, VoidReply> Void = new(Registers.Descriptor, nameof(Void))
+    {
+        ToCommand = request => new VoidNumberCommand(request.Name, request.Number, request.Reason),
+        Session = request => request.Session,
+        ToReply = (_, result) => ToVoidReply(result.GetPayload<VoidedNumber>()),
+        Errors =
+        [
+            SequenceNotFound,
+            NotARegister,
+            NumberNotFound,
+            NumberAmbiguous,
+            NumberVoided,
+            NumberArchived,
+            RegisterQuotaExceeded,
+        ],
+    };
+
+    public static readonly ServerStreamOperation<ReadLinesRequest, RegisterLines> ReadLines = new(
+        Registers.Descriptor,
+        nameof(ReadLines),
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Level = request => request.Level,
+        Validate = request =>
+            ResourceNameRules.Validate(request.Name) ?? ValidateDate(request.FromDate) ?? ValidateDate(request.ToDate),
+        Run = ReadLinesAsync,
+        Errors =
+        [
+            SequenceNotFound,
+            NotARegister,
+            PeriodNotFound,
+            NumberNotFound,
+            NumberAmbiguous,
+            NumberArchived,
+            RegisterChanged,
+        ],
+    };
+
+    public static readonly CommandOperation<SetFormatRequest, Sequence> SetFormat = new(
+        Registers.Descriptor,
+        nameof(SetFormat)
+    )
+    {
+        ToCommand = request => new SetFormatCommand(request.Name, request.Format),
+        Session = request => request.Session,
+        CompleteReply = (request, _, state) => SequenceOperations.Find(request.Name, state),
+        Errors = [SequenceNotFound, NotARegister, FormatConflict, FormatImmutable, RegisterQuotaExceeded],
+    };
+
+    public static readonly CommandOperation<ClosePeriodRequest, ClosePeriodReply> ClosePeriod = new(
+        Registers.Descriptor,
+        nameof(ClosePeriod)
+    )
+    {
+        ToCommand = request => new ClosePeriodCommand(request.Name, request.Period, IsClosed: !request.Reopen),
+        Session = request => request.Session,
+        Errors = [SequenceNotFound, NotARegister, PeriodNotFound, RegisterQuotaExceeded],
+    };
+
+    public static readonly CommandOperation<ArchiveRequest, ArchiveReply> Archive = new(
+        Registers.Descriptor,
+        nameof(Archive)
+    )
+    {
+        Validate = request =>
+            request.Position == 0 ? "The position is missing. Send the position at which the register was read." : null,
+        ToCommand = request => new ArchiveNumbersCommand(request.Name, request.Period, request.Position),
+        Session = request => request.Session,
+        ToReply = (_, result) => new ArchiveReply { Removed = result.GetPayload<ArchivedNumbers>().Count },
+        Errors = [SequenceNotFound, NotARegister, PeriodNotFound, RegisterChanged],
+    };
+
+    /// <summary>A malformed date becomes the default date, which the command's validation rejects.</summary>
+    public static IssueNumbersCommand ToIssueCommand(string name, Issue? issue, string key) =>
+        new(name, ParseDate(issue?.Date) ?? default, ToCount(issue?.Count ?? 0), NullIfEmpty(key));
+
+    /// <summary>Adds the formats and periods to a sequence, if it has a register.</summary>
+    public static Sequence AddDetails(Sequence sequence, IStateView state)
+    {
+        if (state.Registers.DescribeRegister(sequence.Name) is { } register)
+        {
+            sequence.Register = new RegisterDetails
+            {
+                Period = register.PeriodRule.KindText ?? "",
+                YearStart = register.PeriodRule.YearStartText,
+                Chronological = register.IsChronological,
+                Formats =
+                {
+                    register.Formats.Select(entry => new RegisterFormat
+                    {
+                        FromPeriod = entry.From,
+                        Format = entry.Format,
+                    }),
+                },
+                Periods = { register.Periods.Select(ToPeriod) },
+            };
+        }
+
+        return sequence;
+    }
+
+    public static string FormatDate(DateOnly? date) => date?.ToString("O", CultureInfo.InvariantCulture) ?? "";
+
+    private static DateOnly? ParseDate(string? text) => PeriodRule.TryParseDate(text, out var date) ? date : null;
+
+    private static string? ValidateDate(string text) =>
+        text.Length == 0 || ParseDate(text) is not null
+            ? null
+            : $"Invalid date {ClientInputText.QuoteAndTruncate(text)}. Use a date such as 2026-12-31.";
+
+    private static async IAsyncEnumerable<OperationResult<RegisterLines>> ReadLinesAsync(
+        ReadLinesRequest request,
+        OperationCall call,
+        [EnumeratorCancellation] CancellationToken cancellation
+    )
+    {
+        var page = await call.ReadAsync(Permission.Read, request.Name, request.Level, state =>
+            ReadPage(request, default, state)
+        );
+        while (!page.IsError)
+        {
+            var cursor = page.Value.NextCursor;
+            yield return new RegisterLines
+            {
+                Lines = { page.Value.Numbers.Select(ToLine) },
+                Position = cursor.AsOfLogPosition,
+            };
+            if (page.Value.IsLastPage)
+            {
+                yield break;
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+            page = await call.ReadAgainAsync(state => ReadPage(request, cursor, state));
+        }
+
+        yield return page.Error;
+    }
+
+    private static OperationResult<RegisterPage> ReadPage(
+        ReadLinesRequest request,
+        RegisterCursor cursor,
+        IStateView state
+    )
+    {
+        var query = new RegisterQuery(
+            request.Period,
+            request.FromId,
+            request.HasToId ? request.ToId : long.MaxValue,
+            ParseDate(request.FromDate),
+            ParseDate(request.ToDate),
+            request.Number
+        );
+        var (status, page) = state.Registers.ReadPage(request.Name, query, cursor, state.Position, LinesPerPage);
+        return page is null ? CommandErrors.FromRegisterRead(status, request.Name, request.Number) : page;
+    }
+
+    private static VoidReply ToVoidReply(VoidedNumber number) =>
+        new() { Number = number.Template.Format(number.Id), Id = number.Id };
+
+    private static RegisterPeriod ToPeriod(PeriodDescription period) =>
+        new()
+        {
+            Name = period.Name,
+            Start = period.StartId,
+            Last = period.LastIssuedId,
+            LastText = period.LastFormattedNumber ?? "",
+            FirstRetained = period.FirstRetainedId,
+            VoidedCount = period.VoidedCount,
+            ClosedMs = period.ClosedAtMs,
+        };
+
+    private static RegisterLine ToLine(IssuedNumberDescription number)
+    {
+        var line = new RegisterLine
+        {
+            Number = number.FormattedNumber,
+            Period = number.PeriodName,
+            Id = number.Id,
+            Date = FormatDate(number.DocumentDate),
+            IssuedMs = number.IssuedAtMs,
+            Key = number.IdempotencyKey,
+            VoidedMs = number.VoidedAtMs,
+        };
+        if (number.VoidReason is { } reason)
+        {
+            line.VoidReason = reason;
+        }
+
+        return line;
+    }
+}

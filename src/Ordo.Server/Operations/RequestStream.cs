@@ -1,0 +1,276 @@
+using System.Diagnostics;
+using Ordo.Protocol.V1;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Serves one stream of batched requests. Each item of each frame becomes its own command.</summary>
+/// <remarks>
+/// This is the hot path. One loop receives and submits items without waiting for their results. The event loop adds
+/// each result to the current reply frame. A second loop sends that frame, so replies that complete during a write are
+/// batched into the next one.
+/// </remarks>
+#pragma warning disable CA1001 // The semaphores own no handles, and results can arrive after the stream has ended.
+internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> stream, OperationCall call)
+#pragma warning restore CA1001
+{
+    /// <summary>A session cannot have more pending requests than this.</summary>
+    public const int MaxItemsPerRequestFrame = SessionRequestId.RequestWindowSize;
+
+    /// <summary>Enough for the longest message, or for a full frame with the longest names and keys.</summary>
+    public const int MaxRequestFrameBytes = CommandCodec.MaxCommandBytes;
+
+    /// <summary>The stream stops reading while this many items are waiting for their reply to be sent.</summary>
+    private const int MaxOutstandingItems = 8192;
+
+    // These two limits keep a reply frame far below the 4 MiB that gRPC clients accept by default. An error message has
+    // a few hundred bytes, and the formatted numbers of one reply have at most 130,000 characters.
+    private const int MaxItemsPerReplyFrame = 1024;
+    private const int MaxFormattedCharsPerReplyFrame = 1 << 20;
+
+    private readonly SemaphoreSlim _outstandingItemSemaphore = new(MaxOutstandingItems);
+    private readonly SemaphoreSlim _sendSignal = new(0);
+    private readonly Lock _lock = new();
+    private readonly Queue<NextReplyFrame> _fullReplyFrames = new();
+    private NextReplyFrame _currentReplyFrame = new();
+    private int _currentFrameFormattedChars;
+    private int _itemsAwaitingResultCount;
+    private bool _hasStoppedAcceptingRequests;
+
+    /// <summary>Serves a stream until the client has sent its last frame and has received every reply.</summary>
+    /// <remarks>
+    /// When the member stops, every item that was submitted still gets its reply. The client can therefore conclude
+    /// that an item without a reply was not executed.
+    /// </remarks>
+    public static Task<OperationError?> RunAsync(IDuplexStream<NextFrame, NextReplyFrame> stream, OperationCall call) =>
+        new RequestStream(stream, call).RunAsync();
+
+    private async Task<OperationError?> RunAsync()
+    {
+        var stopping = call.Host.Stopping;
+        using var stopRegistration = stopping.UnsafeRegister(
+            static self => ((RequestStream)self!).StopAcceptingRequests(),
+            this
+        );
+        using var sendCancellation = CancellationTokenSource.CreateLinkedTokenSource(call.Cancellation);
+        var sending = SendRepliesAsync(sendCancellation.Token);
+        var receiving = ReceiveRequestsAsync();
+        await Task.WhenAny(sending, receiving);
+        if (receiving.IsCompleted && (!receiving.IsCompletedSuccessfully || await receiving is not null))
+        {
+            await sendCancellation.CancelAsync();
+            await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return await receiving;
+        }
+
+        await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!receiving.IsCompleted)
+        {
+            // No read may be pending when the call ends.
+            stream.CancelPendingRead();
+            await ((Task)receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await sending;
+        return stopping.IsCancellationRequested ? OperationError.MemberStopping : null;
+    }
+
+    private async Task<OperationError?> ReceiveRequestsAsync()
+    {
+        var (caller, cancellation) = (call.Caller, call.Cancellation);
+        while (await stream.ReadAsync() is { } frame)
+        {
+            if (frame.Items.Count > MaxItemsPerRequestFrame)
+            {
+                return OperationError.Invalid(
+                    $"A frame has {frame.Items.Count} items; allowed: at most {MaxItemsPerRequestFrame}."
+                );
+            }
+
+            var hasCaughtUp = false;
+            foreach (var item in frame.Items)
+            {
+                await _outstandingItemSemaphore.WaitAsync(cancellation);
+                var command = ToCommand(item);
+                var (permission, name) = (command.RequiredPermission, command.TargetName);
+                var denial = caller.CheckPermission(permission, name);
+                if (denial is not null && !hasCaughtUp)
+                {
+                    denial = await caller.CheckPermissionCatchingUpIfDeniedAsync(permission, name);
+                    hasCaughtUp = true; // Once is enough for all items that were sent together.
+                }
+
+                SubmitItem(frame, item, command, denial ?? Validate(item));
+            }
+        }
+
+        StopAcceptingRequests();
+        return null;
+    }
+
+    /// <summary>Ignores further items. The stream ends once all earlier items have their reply.</summary>
+    private void StopAcceptingRequests()
+    {
+        lock (_lock)
+        {
+            _hasStoppedAcceptingRequests = true;
+        }
+
+        _sendSignal.Release();
+    }
+
+    private static Command ToCommand(NextItem item) =>
+        item.PayloadCase switch
+        {
+            NextItem.PayloadOneofCase.None => SequenceOperations.ToNextCommand(
+                item.Name,
+                item.Count,
+                item.MustExist,
+                item.Key
+            ),
+            NextItem.PayloadOneofCase.Issue => RegisterOperations.ToIssueCommand(item.Name, item.Issue, item.Key),
+            _ => MessageOperations.ToPublishCommand(item),
+        };
+
+    private static OperationError? Validate(NextItem item) =>
+        item is { HasExpectOffset: true, Message: null, Publication: null }
+            ? OperationError.Invalid("An item can have expect_offset only if it publishes messages.")
+            : null;
+
+    private void SubmitItem(NextFrame frame, NextItem item, Command command, OperationError? rejection)
+    {
+        SessionRequestId? session =
+            frame.SessionId == 0 ? null : new SessionRequestId(frame.SessionId, item.Number, frame.LowestPending);
+        var pending = new PendingItem(this, item.Number, command);
+        lock (_lock)
+        {
+            if (_hasStoppedAcceptingRequests)
+            {
+                return;
+            }
+
+            _itemsAwaitingResultCount++;
+        }
+
+        if (rejection is not null)
+        {
+            pending.Fail(rejection);
+            return;
+        }
+
+        var violation = call.Member.TrySubmit(
+            pending,
+            call.Caller.Principal,
+            command,
+            session,
+            call.Host.RequestTimeout,
+            GetTrace(item)
+        );
+        if (violation is not null)
+        {
+            pending.Fail(OperationError.Invalid(violation));
+        }
+    }
+
+    /// <summary>Each item belongs to its own trace, and never to the trace of the long-lived stream.</summary>
+    private static ActivityContext GetTrace(NextItem item) =>
+        item.TraceParent.Length > 0
+        && ActivityContext.TryParse(item.TraceParent, traceState: null, isRemote: true, out var trace)
+            ? trace
+            : default;
+
+    /// <summary>Adds a reply, usually on the event loop. It wakes the sender once for each frame.</summary>
+    private void EnqueueReply(NextItemReply reply)
+    {
+        bool shouldSignal;
+        lock (_lock)
+        {
+            if (
+                _currentReplyFrame.Items.Count == MaxItemsPerReplyFrame
+                || _currentFrameFormattedChars > MaxFormattedCharsPerReplyFrame
+            )
+            {
+                _fullReplyFrames.Enqueue(_currentReplyFrame);
+                _currentReplyFrame = new NextReplyFrame();
+                _currentFrameFormattedChars = 0;
+            }
+
+            shouldSignal = _currentReplyFrame.Items.Count == 0;
+            _currentReplyFrame.Items.Add(reply);
+            _currentFrameFormattedChars += reply.Text.Length;
+            _itemsAwaitingResultCount--;
+        }
+
+        if (shouldSignal)
+        {
+            _sendSignal.Release();
+        }
+    }
+
+    private async Task SendRepliesAsync(CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await _sendSignal.WaitAsync(cancellation);
+            NextReplyFrame frame;
+            bool isLast;
+            lock (_lock)
+            {
+                if (!_fullReplyFrames.TryDequeue(out frame!))
+                {
+                    frame = _currentReplyFrame;
+                    _currentReplyFrame = new NextReplyFrame();
+                    _currentFrameFormattedChars = 0;
+                }
+
+                isLast =
+                    _hasStoppedAcceptingRequests
+                    && _itemsAwaitingResultCount == 0
+                    && _fullReplyFrames.Count == 0
+                    && _currentReplyFrame.Items.Count == 0;
+            }
+
+            // The in-process client owns the frame as soon as it is written.
+            var itemCount = frame.Items.Count;
+            if (itemCount > 0)
+            {
+                await stream.WriteAsync(frame, cancellation);
+                _outstandingItemSemaphore.Release(itemCount);
+            }
+
+            if (isLast)
+            {
+                return;
+            }
+        }
+    }
+
+    private sealed class PendingItem(RequestStream owner, ulong number, Command command) : ICommandCallback
+    {
+        public void OnCompleted(in CommandResult result, ulong position)
+        {
+            if (result.Status == CommandStatus.Ok)
+            {
+                owner.EnqueueReply(IssuedRange.From(result).ToItemReply(number));
+            }
+            else
+            {
+                Fail(CommandErrors.FromResult(result, command));
+            }
+        }
+
+        public void OnFailed(in Failure failure) => Fail(OperationError.From(failure));
+
+        public void Fail(OperationError error) =>
+            owner.EnqueueReply(
+                new NextItemReply
+                {
+                    Number = number,
+                    Code = (int)error.Definition.GrpcStatus,
+                    Detail = error.Message,
+                    Reason = error.Definition.WireCode,
+                }
+            );
+    }
+}

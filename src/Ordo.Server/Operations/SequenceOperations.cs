@@ -1,0 +1,191 @@
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Issues IDs, and manages sequences and their idempotency keys.</summary>
+internal static class SequenceOperations
+{
+    public static readonly CommandOperation<NextRequest, NextReply> Next = new(Sequences.Descriptor, nameof(Next))
+    {
+        ToCommand = request => ToNextCommand(request.Name, request.Count, request.MustExist, request.Key),
+        Session = request => request.Session,
+        ToReply = (_, result) => IssuedRange.From(result).ToNextReply(),
+        ExplainError = (SequenceExhausted, ExplainExhaustion),
+        Errors =
+        [
+            SequenceNotFound,
+            SequenceRemoved,
+            SequenceExhausted,
+            FencedAfterRestore,
+            DateMissing,
+            IdempotencyKeyReused,
+            KeyQuotaExceeded,
+            SequenceQuotaExceeded,
+        ],
+    };
+
+    /// <summary>Any user may open the stream. Each item is authorized like the matching unary operation.</summary>
+    public static readonly DuplexOperation<NextFrame, NextReplyFrame> NextStream = new(
+        Sequences.Descriptor,
+        nameof(NextStream),
+        Permission.None
+    )
+    {
+        Run = RequestStream.RunAsync,
+    };
+
+    public static readonly CommandOperation<CreateRequest, Sequence> Create = new(Sequences.Descriptor, nameof(Create))
+    {
+        ToCommand = request => new CreateSequenceCommand(
+            request.Name,
+            request.Start,
+            NullIfZero(request.Step) ?? 1,
+            NullIfZero(request.KeyRetentionMs)
+        ),
+        Session = request => request.Session,
+        ToReply = (request, result) => ToSequence(request.Name, result.GetPayload<SequenceSettings>()),
+        Errors = [ConfigurationMismatch, SequenceQuotaExceeded],
+    };
+
+    public static readonly CommandOperation<SetKeyRetentionRequest, Sequence> SetKeyRetention = new(
+        Sequences.Descriptor,
+        nameof(SetKeyRetention)
+    )
+    {
+        ToCommand = request => new SetKeyRetentionCommand(request.Name, request.KeyRetentionMs),
+        Session = request => request.Session,
+        // A reply reports that the sequence existed only if the request was to create it.
+        ToReply = (request, result) =>
+            ToSequence(request.Name, result.GetPayload<SequenceSettings>() with { AlreadyExisted = false }),
+        CompleteReply = (_, reply, state) => RegisterOperations.AddDetails(reply, state),
+        Errors = [SequenceNotFound],
+    };
+
+    public static readonly CommandOperation<RemoveRequest, RemoveReply> Remove = new(
+        Sequences.Descriptor,
+        nameof(Remove)
+    )
+    {
+        ToCommand = request => new RemoveSequenceCommand(request.Name),
+        Session = request => request.Session,
+        Errors = [SequenceNotFound, RegisterNotEmpty],
+    };
+
+    public static readonly ReadOperation<GetRequest, Sequence> Get = new(
+        Sequences.Descriptor,
+        nameof(Get),
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Level = request => request.Level,
+        Validate = request => ResourceNameRules.Validate(request.Name),
+        Read = (request, state) => Find(request.Name, state),
+        Errors = [SequenceNotFound],
+    };
+
+    public static readonly ReadOperation<ListRequest, ListReply> List = new(
+        Sequences.Descriptor,
+        nameof(List),
+        Permission.Read
+    )
+    {
+        Target = _ => "",
+        Level = request => request.Level,
+        Validate = request => ValidateList(request, "sequence"),
+        Read = (request, state) =>
+            new ListReply
+            {
+                Sequences = { state.Sequences.List(request.After, GetPageSize(request)).Select(ToSequence) },
+            },
+    };
+
+    public static readonly ReadOperation<GetKeyRequest, NextReply> GetKey = new(
+        Sequences.Descriptor,
+        nameof(GetKey),
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Level = request => request.Level,
+        Validate = ValidateKeyRequest,
+        Read = (request, state) =>
+            FindKey(request, state) switch
+            {
+                null => CommandErrors.KeyNotFound(request.Name, request.Key),
+                { IsVoided: true } key => CommandErrors.NumbersVoided(IssuedRange.From(key)),
+                { } key => IssuedRange.From(key).ToNextReply(),
+            },
+        Errors = [IdempotencyKeyNotFound, NumberVoided],
+    };
+
+    public static readonly ReadOperation<GetKeyRequest, DescribeKeyReply> DescribeKey = new(
+        Sequences.Descriptor,
+        nameof(DescribeKey),
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Level = request => request.Level,
+        Validate = ValidateKeyRequest,
+        Read = (request, state) =>
+            FindKey(request, state) switch
+            {
+                { } key => new DescribeKeyReply { Ids = IssuedRange.From(key).ToNextReply(), Voided = key.IsVoided },
+                null when state.Sequences.TryGet(request.Name, out _) => CommandErrors.KeyNotFound(
+                    request.Name,
+                    request.Key
+                ),
+                null => CommandErrors.SequenceNotFound(request.Name),
+            },
+        Errors = [SequenceNotFound, IdempotencyKeyNotFound],
+    };
+
+    public static NextIdsCommand ToNextCommand(string name, uint count, bool mustExist, string key) =>
+        new(name, ToCount(count), CreateIfMissing: !mustExist, NullIfEmpty(key));
+
+    public static OperationResult<Sequence> Find(string name, IStateView state) =>
+        state.Sequences.TryGet(name, out var sequence)
+            ? RegisterOperations.AddDetails(ToSequence(sequence), state)
+            : CommandErrors.SequenceNotFound(name);
+
+    public static Sequence ToSequence(string name, SequenceSettings settings) =>
+        new()
+        {
+            Name = name,
+            Start = settings.StartId,
+            Step = settings.Step,
+            Last = settings.LastId,
+            KeyRetentionMs = settings.KeyRetentionMs,
+            Existed = settings.AlreadyExisted,
+            RemovedNext = settings.NextIdBeforeRemoval,
+        };
+
+    private static Sequence ToSequence(SequenceState sequence) =>
+        new()
+        {
+            Name = sequence.Name,
+            Start = sequence.StartId,
+            Step = sequence.Step,
+            Last = sequence.LastId,
+            KeyRetentionMs = sequence.IdempotencyKeyRetentionMs,
+        };
+
+    private static string? ValidateKeyRequest(GetKeyRequest request) =>
+        ResourceNameRules.Validate(request.Name) ?? IdempotencyKeyRules.Validate(request.Key);
+
+    private static IdempotencyKeyInfo? FindKey(GetKeyRequest request, IStateView state) =>
+        state.Sequences.TryGetIdempotencyKeyInfo(request.Name, request.Key, state.ClusterTimeMs, out var key)
+            ? key
+            : null;
+
+    private static string ExplainExhaustion(NextRequest request, IStateView state) =>
+        CommandErrors.DescribeExhaustion(
+            request.Name,
+            ToCount(request.Count),
+            state.Sequences.TryGet(request.Name, out var sequence) ? sequence : null
+        );
+}

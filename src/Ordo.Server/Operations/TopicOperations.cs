@@ -1,0 +1,144 @@
+using Ordo.Protocol.V1;
+using Ordo.StateMachine;
+using static Ordo.Client.OrdoErrorCode;
+using static Ordo.Server.Operations.RequestFields;
+using TopicRetention = Ordo.StateMachine.TopicRetention;
+
+namespace Ordo.Server.Operations;
+
+/// <summary>Manages topics and their consumers.</summary>
+internal static class TopicOperations
+{
+    public static readonly CommandOperation<SetTopicRequest, Topic> Set = new(Topics.Descriptor, nameof(Set))
+    {
+        ToCommand = request => new SetTopicCommand(request.Name, ToRetention(request.Retention), request.Change),
+        Session = request => request.Session,
+        ToReply = (_, result) => new Topic { Existed = result.GetPayload<ConfiguredTopic>().AlreadyExisted },
+        CompleteReply = (request, reply, state) => Find(request.Name, state, reply.Existed),
+        Errors = [TopicNotFound, ConfigurationMismatch, TopicQuotaExceeded],
+    };
+
+    public static readonly ActionOperation<UpdateRetentionRequest, Topic> UpdateRetention = new(
+        Topics.Descriptor,
+        nameof(UpdateRetention),
+        Permission.Admin
+    )
+    {
+        Target = request => request.Name,
+        Validate = request => TopicRules.ValidateName(request.Name),
+        Run = UpdateRetentionAsync,
+        Errors = [TopicNotFound],
+    };
+
+    public static readonly CommandOperation<RemoveRequest, RemoveReply> Remove = new(Topics.Descriptor, nameof(Remove))
+    {
+        ToCommand = request => new RemoveTopicCommand(request.Name),
+        Session = request => request.Session,
+        Errors = [TopicNotFound],
+    };
+
+    public static readonly CommandOperation<SetConsumerOffsetRequest, SetConsumerOffsetReply> SetConsumerOffset = new(
+        Topics.Descriptor,
+        nameof(SetConsumerOffset)
+    )
+    {
+        ToCommand = request => new SetConsumerOffsetCommand(
+            request.Topic,
+            request.Consumer,
+            request.Next,
+            request.AllowRewind,
+            request.TopicId
+        ),
+        Session = request => request.Session,
+        Errors = [TopicNotFound, ConsumerNotFound, MessageNotFound, TopicQuotaExceeded],
+    };
+
+    public static readonly ReadOperation<GetTopicRequest, Topic> Get = new(
+        Topics.Descriptor,
+        nameof(Get),
+        Permission.Read
+    )
+    {
+        Target = request => request.Name,
+        Level = request => request.Level,
+        Validate = request => TopicRules.ValidateName(request.Name),
+        Read = (request, state) => Find(request.Name, state),
+        Errors = [TopicNotFound],
+    };
+
+    public static readonly ReadOperation<ListRequest, ListTopicsReply> List = new(
+        Topics.Descriptor,
+        nameof(List),
+        Permission.Read
+    )
+    {
+        Target = _ => "",
+        Level = request => request.Level,
+        Validate = request => ValidateList(request, "topic"),
+        Read = (request, state) =>
+            new ListTopicsReply
+            {
+                Topics = { state.Topics.List(request.After, GetPageSize(request)).Select(topic => ToTopic(topic)) },
+            },
+    };
+
+    private static async Task<OperationResult<Topic>> UpdateRetentionAsync(
+        UpdateRetentionRequest request,
+        OperationCall call
+    )
+    {
+        var topic = await call.ReadAsync(Permission.Admin, request.Name, ReadLevel.Linearizable, state =>
+            Find(request.Name, state)
+        );
+        if (topic.IsError)
+        {
+            return topic;
+        }
+
+        var current = topic.Value.Retention;
+        var retention = new TopicRetention(
+            request.HasMaxMessages ? request.MaxMessages : current.MaxMessages,
+            request.HasMaxBytes ? request.MaxBytes : current.MaxBytes,
+            request.HasMaxAgeMs ? request.MaxAgeMs : current.MaxAgeMs,
+            request.HasRequireCheckpoint ? request.RequireCheckpoint : current.RequireCheckpoint
+        );
+        var result = await call.SubmitAsync(
+            new SetTopicCommand(request.Name, retention, IsUpdate: true),
+            request.Session
+        );
+        return result.IsError ? result.Error : await call.ReadAfterCommandAsync(state => Find(request.Name, state));
+    }
+
+    private static OperationResult<Topic> Find(string name, IStateView state, bool existed = false) =>
+        state.Topics.Find(name) is { } topic ? ToTopic(topic, existed) : CommandErrors.TopicNotFound(name);
+
+    private static TopicRetention ToRetention(Protocol.V1.TopicRetention? retention) =>
+        retention is null
+            ? default
+            : new TopicRetention(
+                retention.MaxMessages,
+                retention.MaxBytes,
+                retention.MaxAgeMs,
+                retention.RequireCheckpoint
+            );
+
+    private static Topic ToTopic(TopicDescription topic, bool existed = false) =>
+        new()
+        {
+            Name = topic.Name,
+            Id = topic.Id,
+            First = topic.FirstRetainedOffset,
+            Last = topic.LastOffset,
+            Bytes = topic.SizeBytes,
+            Retention = new Protocol.V1.TopicRetention
+            {
+                MaxMessages = topic.Retention.MaxMessages,
+                MaxBytes = topic.Retention.MaxBytes,
+                MaxAgeMs = topic.Retention.MaxAgeMs,
+                RequireCheckpoint = topic.Retention.RequireCheckpoint,
+            },
+            Checkpoint = topic.CheckpointOffset,
+            Consumers = { topic.NextOffsetByConsumer.ToDictionary() },
+            Existed = existed,
+        };
+}

@@ -1,0 +1,65 @@
+using Microsoft.Extensions.Configuration;
+
+namespace Ordo.Server.Options;
+
+/// <summary>Binds a configuration to <see cref="OrdoMemberOptions"/>.</summary>
+/// <remarks>
+/// The framework's binder converts each value. It is not asked to bind the whole object, because it cannot read a
+/// duration in milliseconds, and because its check for unknown keys does not work with renamed properties.
+/// </remarks>
+internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormatter errors)
+{
+    /// <exception cref="ConfigurationException">One of the keys is not a setting.</exception>
+    public void RejectUnknownKeys(IEnumerable<string> keys)
+    {
+        if (keys.FirstOrDefault(key => !Settings.IsKnownKey(key, scope)) is { } unknownKey)
+        {
+            var knownKeys = Settings.In(scope).Select(setting => setting.Key).Prepend(SettingKeys.Members);
+            throw new ConfigurationException(errors.Unknown(unknownKey, knownKeys));
+        }
+    }
+
+    /// <summary>Returns the configured options. Rules that involve several settings are not checked yet.</summary>
+    /// <exception cref="ConfigurationException">A value is not allowed, or a member entry is incomplete.</exception>
+    public OrdoMemberOptions Bind(IConfiguration configuration)
+    {
+        // A standalone member must be told to bootstrap. An embedded member has to work without any configuration.
+        var options = new OrdoMemberOptions { Bootstrap = scope == SettingScope.Embedded };
+        foreach (var setting in Settings.In(scope))
+        {
+            if (configuration[setting.Key] is { } text && !setting.TryBind(configuration, options))
+            {
+                throw new ConfigurationException(
+                    errors.Invalid(setting.Key, setting.Mask(text), setting.AllowedValues)
+                );
+            }
+        }
+
+        var entries = configuration.GetSection(SettingKeys.Members).GetChildren().ToList();
+        return options with { Members = [.. entries.Select(entry => BindMember(entry, hasPeers: entries.Count > 1))] };
+    }
+
+    private ClusterFileMember BindMember(IConfigurationSection entry, bool hasPeers)
+    {
+        var member = new ClusterFileMember(Id: 0, Address: "", ApiPort: 0, PeerPort: 0, Data: "");
+        foreach (var field in Settings.MemberFields)
+        {
+            var text = entry[field.Key];
+            var isOptional = scope == SettingScope.Embedded && field.Key is not ("id" or "address");
+            var isValid = text is null ? isOptional : field.TryBind(entry, member);
+            if (!isValid)
+            {
+                throw new ConfigurationException(
+                    errors.Invalid($"{SettingKeys.Members}:{entry.Key}:{field.Key}", text, field.AllowedValues)
+                );
+            }
+        }
+
+        return member with
+        {
+            PeerPort =
+                entry["peerPort"] is null && hasPeers ? ClusterFile.GetDefaultPeerPort(member.Id) : member.PeerPort,
+            Data = entry["data"] ?? ClusterFile.GetDefaultDataDirectory(member.Id),
+        };
+    }
+}

@@ -1,0 +1,163 @@
+using Microsoft.Extensions.Options;
+using Ordo.Server.Backends.Etcd;
+
+namespace Ordo.Server.Options;
+
+/// <summary>
+/// Validates the options of a standalone or embedded member, whether they came from the configuration or from code.
+/// </summary>
+/// <remarks>Only the first error is reported, because later ones are often its consequences.</remarks>
+internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFormatter errors)
+    : IValidateOptions<OrdoMemberOptions>
+{
+    public ValidateOptionsResult Validate(string? name, OrdoMemberOptions options)
+    {
+        var error = CheckEachSetting(options)
+            ?? CheckMemberList(options.Members)
+            ?? CheckMemberId(options)
+            ?? CheckElectionTimes(options)
+            ?? CheckBackend(options)
+            ?? CheckEtcdUsesTls(options)
+            ?? CheckTlsFiles(options.TlsFiles);
+        return error is null ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(error);
+    }
+
+    /// <exception cref="ConfigurationException">The options are not valid.</exception>
+    public void ThrowIfInvalid(OrdoMemberOptions options)
+    {
+        if (Validate(name: null, options).FailureMessage is { } error)
+        {
+            throw new ConfigurationException(error);
+        }
+    }
+
+    /// <summary>Returns the first error in a member list, or null if the list is valid.</summary>
+    public string? CheckMemberList(IList<ClusterFileMember> members)
+    {
+        if (members.Count is < 1 or > ClusterFile.MaxMembers)
+        {
+            return errors.Invalid(
+                SettingKeys.Members,
+                members.Count == 0 ? null : $"a list of {members.Count}",
+                $"1 to {ClusterFile.MaxMembers} members, each with id, address, apiPort, peerPort and data"
+            );
+        }
+
+        foreach (var (index, member) in members.Index())
+        {
+            var field = Settings.MemberFields.FirstOrDefault(field =>
+                !field.IsValidIn(member) || LacksRequiredPort(member, field.Key, hasPeers: members.Count > 1)
+            );
+            if (field is not null)
+            {
+                var key = $"{SettingKeys.Members}:{index}:{field.Key}";
+                return errors.Invalid(key, field.Format(member), field.AllowedValues);
+            }
+        }
+
+        if (FindDuplicate(members.Select(member => $"{member.Id}")) is { } id)
+        {
+            return errors.Invalid(SettingKeys.Members, $"a list with id {id} twice", "each id once");
+        }
+
+        var endpoints =
+            from member in members
+            from port in new[] { member.ApiPort, member.PeerPort }
+            where port > 0
+            select $"{member.Address}:{port}";
+        return FindDuplicate(endpoints) is { } endpoint
+            ? errors.Invalid(SettingKeys.Members, $"a list with {endpoint} twice", "each address and port once")
+            : null;
+    }
+
+    private static string? FindDuplicate(IEnumerable<string> values) =>
+        values.CountBy(value => value, StringComparer.Ordinal).FirstOrDefault(count => count.Value > 1).Key;
+
+    /// <summary>An embedded member needs no API port, and no peer port if it is alone. Port 0 means none.</summary>
+    private bool LacksRequiredPort(ClusterFileMember member, string fieldKey, bool hasPeers) =>
+        fieldKey switch
+        {
+            "apiPort" => member.ApiPort == 0 && scope == SettingScope.Standalone,
+            "peerPort" => member.PeerPort == 0 && (scope == SettingScope.Standalone || hasPeers),
+            _ => false,
+        };
+
+    private string? CheckEachSetting(OrdoMemberOptions options) =>
+        Settings.In(scope).FirstOrDefault(setting => !setting.IsValidIn(options)) is { } invalid
+            ? Invalid(options, invalid.Key, invalid.AllowedValues)
+            : null;
+
+    private string? CheckMemberId(OrdoMemberOptions options)
+    {
+        var ids = options.Members.Select(member => member.Id).Order().ToList();
+        var value = options.MemberId == 0 ? null : $"{options.MemberId}";
+        return ids.Contains(options.MemberId)
+            ? null
+            : errors.Invalid(SettingKeys.Member, value, $"one of {string.Join(", ", ids)}");
+    }
+
+    private string? CheckElectionTimes(OrdoMemberOptions options)
+    {
+        var minimum = $"{SettingKeys.ElectionTimeoutMin}, {options.ElectionTimeoutMin.TotalMilliseconds}";
+        if (options.ElectionTimeoutMax < options.ElectionTimeoutMin)
+        {
+            return Invalid(options, SettingKeys.ElectionTimeoutMax, $"at least {minimum}");
+        }
+
+        return options.HeartbeatInterval * 2 > options.ElectionTimeoutMin
+            ? Invalid(options, SettingKeys.Heartbeat, $"at most half of {minimum}")
+            : null;
+    }
+
+    private string? CheckBackend(OrdoMemberOptions options) =>
+        (options.LogBackendName, options.EtcdOptions.ServerAddresses.Count) switch
+        {
+            ("etcd", 0) => errors.Invalid(
+                SettingKeys.EtcdServers,
+                value: null,
+                $"{Settings.Get(SettingKeys.EtcdServers).AllowedValues}, because {SettingKeys.Backend} is etcd"
+            ),
+            (not "etcd", > 0) => Invalid(
+                options,
+                SettingKeys.Backend,
+                $"etcd, because {SettingKeys.EtcdServers} is set"
+            ),
+            _ => null,
+        };
+
+    /// <summary>
+    /// Without TLS, the password would cross the network in clear text, and certificates would silently be ignored.
+    /// </summary>
+    private string? CheckEtcdUsesTls(OrdoMemberOptions options)
+    {
+        var etcd = options.EtcdOptions;
+        var hasCredentials =
+            etcd.UserAndPassword.Length > 0 || etcd.ServerCaFile.Length > 0 || etcd.ClientCertificateFile.Length > 0;
+        var usesRemoteCleartext = etcd.ServerAddresses.Any(server =>
+            EtcdBackendOptions.ParseServer(server) is { Scheme: "http", IsLoopback: false }
+        );
+        var allowed =
+            $"only https://host:port, because {SettingKeys.EtcdUser} or a certificate for etcd is set. To send the "
+            + $"password and all data in clear text, set {SettingKeys.EtcdInsecure} to true";
+        return hasCredentials && usesRemoteCleartext && !options.AllowsInsecureEtcd
+            ? Invalid(options, SettingKeys.EtcdServers, allowed)
+            : null;
+    }
+
+    private string? CheckTlsFiles(TlsFilePaths files)
+    {
+        return files switch
+        {
+            { CertificatePath: not "", PrivateKeyPath: "" } => Missing(SettingKeys.TlsKey, SettingKeys.TlsCertificate),
+            { CertificatePath: "", PrivateKeyPath: not "" } => Missing(SettingKeys.TlsCertificate, SettingKeys.TlsKey),
+            { CertificatePath: "", CaPath: not "" } => Missing(SettingKeys.TlsCertificate, SettingKeys.TlsCa),
+            _ => null,
+        };
+
+        string Missing(string key, string requiredBy) =>
+            errors.Invalid(key, value: null, $"a PEM file, because {requiredBy} is set");
+    }
+
+    private string Invalid(OrdoMemberOptions options, string key, string allowed) =>
+        errors.Invalid(key, Settings.Get(key).Format(options), allowed);
+}

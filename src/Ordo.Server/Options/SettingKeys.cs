@@ -1,0 +1,24 @@
+namespace Ordo.Server.Options;
+
+/// <summary>The keys of those settings that code refers to, usually in an error message.</summary>
+internal static class SettingKeys
+{
+    public const string Member = "member";
+    public const string Members = "cluster:members";
+    public const string Data = "data";
+    public const string Listen = "listen";
+    public const string Backend = "backend";
+    public const string ElectionTimeoutMin = "election:timeoutMinMs";
+    public const string ElectionTimeoutMax = "election:timeoutMaxMs";
+    public const string Heartbeat = "election:heartbeatMs";
+    public const string EtcdServers = "etcd:servers";
+    public const string EtcdPrefix = "etcd:prefix";
+    public const string EtcdUser = "etcd:user";
+    public const string EtcdInsecure = "etcd:insecure";
+    public const string AllowedHosts = "http:allowedHosts";
+    public const string AllowedOrigins = "http:allowedOrigins";
+    public const string TlsCertificate = "tls:certificate";
+    public const string TlsKey = "tls:key";
+    public const string TlsCa = "tls:ca";
+    public const string AdminToken = "access:admin";
+}

@@ -1,0 +1,64 @@
+using System.ComponentModel.DataAnnotations;
+using Ordo.Server.Backends.Etcd;
+using Ordo.Shared;
+
+namespace Ordo.Server.Options;
+
+/// <summary>Limits a <see cref="TimeSpan"/> that is configured as a whole number of milliseconds.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class MillisecondsAttribute(int minimum, int maximum)
+    : ValidationAttribute($"{minimum} to {maximum} milliseconds")
+{
+    public override bool IsValid(object? value) =>
+        value is TimeSpan time && time.TotalMilliseconds >= minimum && time.TotalMilliseconds <= maximum;
+}
+
+[AttributeUsage(AttributeTargets.Property)]
+internal sealed class MultipleOfAttribute(int factor) : ValidationAttribute($"a multiple of {factor}")
+{
+    public override bool IsValid(object? value) => value is int number && number % factor == 0;
+}
+
+/// <summary>The base class of attributes that check the text form of a value.</summary>
+[AttributeUsage(AttributeTargets.Property)]
+internal abstract class TextRuleAttribute(string allowedValues, Predicate<string> isValid)
+    : ValidationAttribute(allowedValues)
+{
+    public override bool IsValid(object? value) => isValid($"{value}");
+}
+
+internal sealed class OneOfAttribute(params string[] choices)
+    : TextRuleAttribute(string.Join(", ", choices), text => choices.Contains(text, StringComparer.OrdinalIgnoreCase));
+
+internal sealed class HostListAttribute()
+    : TextRuleAttribute("host names without a port, *.domain or *, separated by commas", text =>
+        BrowserPolicy.SplitListSetting(text).All(BrowserPolicy.IsValidHostEntry)
+    );
+
+internal sealed class OriginListAttribute()
+    : TextRuleAttribute(
+        "origins such as https://app.example.com (no path, no default port) or *, separated by commas",
+        text => BrowserPolicy.SplitListSetting(text).All(BrowserPolicy.IsValidOriginEntry)
+    );
+
+internal sealed class OptionalTokenAttribute()
+    : TextRuleAttribute("a token of 20 characters or more", text => text.Length is 0 or >= 20);
+
+internal sealed class OptionalHttpUrlAttribute()
+    : TextRuleAttribute("a URL with http or https", text =>
+        text.Length == 0 || (Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https")
+    );
+
+internal sealed class OptionalUserAndPasswordAttribute()
+    : TextRuleAttribute("name:password", text => text.Length == 0 || text.IndexOf(':', StringComparison.Ordinal) > 0);
+
+internal sealed class EtcdServerListAttribute()
+    : TextRuleAttribute("host:port, separated by commas", text =>
+        EtcdBackendOptions.SplitServers(text).All(EtcdBackendOptions.IsValidServer)
+    );
+
+/// <summary>A prefix that contains <c>/log/</c> is rejected, because it could lie in another cluster's log.</summary>
+internal sealed class EtcdKeyPrefixAttribute()
+    : TextRuleAttribute("a text that ends with /, without /log/", text =>
+        text.EndsWith('/') && !text.Contains("/log/", StringComparison.Ordinal)
+    );

@@ -1,0 +1,89 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Opens and prepares data directories on this machine, for the server and the CLI.</summary>
+internal static class DataDirectories
+{
+    /// <summary>The IDs, random numbers and clock of a real machine.</summary>
+    public static MemberEnvironment SystemEnvironment { get; } =
+        new(Guid.NewGuid, () => (ulong)Random.Shared.NextInt64(), TimeProvider.System.GetUtcNow);
+
+    /// <summary>Locks and opens the directory of a member. It is created if it does not exist.</summary>
+    public static MemberDirectory Open(string path, MemberId member) =>
+        Open(PosixDisk.CreateDirectory(path), path, member);
+
+    /// <summary>Locks and opens the directory of a member on any disk. The path is used only in messages.</summary>
+    public static MemberDirectory Open(IDisk disk, string path, MemberId member) =>
+        MemberDirectory.Open(disk, path, member, SystemEnvironment);
+
+    /// <inheritdoc cref="PendingRestore.Begin"/>
+    public static PendingRestore BeginRestore(IDisk disk, string path) =>
+        PendingRestore.Begin(disk, path, SystemEnvironment);
+
+    /// <summary>Whether a restore into a directory has begun and has not finished.</summary>
+    public static bool HasPendingRestore(string path) => File.Exists(Path.Combine(path, PendingRestore.MarkerFileName));
+
+    /// <summary>Writes the directories of a whole new cluster, as <c>ordo up</c> does.</summary>
+    /// <param name="paths">The directory of each member.</param>
+    /// <param name="voters">How many members vote, counted from the lowest ID. Null for all.</param>
+    public static void BootstrapCluster(IReadOnlyDictionary<int, string> paths, int? voters = null)
+    {
+        var members = paths.Keys.Order().Select(id => new MemberId(id)).ToList();
+        foreach (
+            var identity in BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), members, Guid.NewGuid, voters)
+        )
+        {
+            var path = paths[identity.Member.Value];
+            var disk = PosixDisk.CreateDirectory(path);
+
+            // A directory whose member has never started is left over from an interrupted attempt, and is overwritten.
+            if (MemberDirectory.LoadAndValidateIdentity(disk, path) is { HasEverStarted: true })
+            {
+                throw new MemberInvariantException(
+                    $"{path} holds a member that has started. "
+                        + "Put its cluster's ordo.json back beside it, or give another --data."
+                );
+            }
+
+            MemberDirectory.SaveIdentity(disk, identity);
+        }
+    }
+
+    /// <summary>
+    /// Reads everything that the directory of a stopped member holds, to restore a lost cluster from it.
+    /// </summary>
+    /// <remarks>
+    /// Entries that are not known to be committed are included, because a quorum may have acknowledged them.
+    /// </remarks>
+    /// <exception cref="MemberInvariantException">The directory holds no member, or its log is missing.</exception>
+    public static (Guid Cluster, OrdoState State) RecoverStateIncludingUncommitted(string path)
+    {
+        var disk = new PosixDisk(path);
+        if (MemberDirectory.LoadIdentity(disk) is not { HasEverStarted: true } identity)
+        {
+            throw new MemberInvariantException($"{path} is not the directory of a member that has run.");
+        }
+
+        using var directory = Open(disk, path, identity.Member);
+        using var storage = directory.OpenStorage(new WalOptions());
+        var state = storage.RecoveredState.StateMachineState;
+        foreach (var entry in storage.RecoveredState.RaftState.Entries.Span)
+        {
+            if (entry.Kind == EntryKind.Command)
+            {
+                state.Apply(entry.Command.Span);
+            }
+            else if (entry.Kind == EntryKind.ConfigurationChange)
+            {
+                state.ApplyClusterConfiguration(entry.Command.Span);
+            }
+        }
+
+        return (identity.Configuration!.ClusterId, state);
+    }
+}

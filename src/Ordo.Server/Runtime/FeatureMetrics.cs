@@ -1,0 +1,68 @@
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>The sizes of the features' state, and counters that follow their events.</summary>
+/// <remarks>The event loop writes the values, and listeners of the meter read them on any thread.</remarks>
+internal sealed class FeatureMetrics : IStateListener
+{
+    private int _sequenceCount;
+    private int _idempotencyKeyCount;
+    private int _registeredNumberCount;
+    private int _topicCount;
+    private long _topicBytes;
+    private long _highestQuotaUsedPercent;
+    private long _issuedIdCount;
+    private long _publishedMessageCount;
+
+    public int SequenceCount => Volatile.Read(ref _sequenceCount);
+
+    public int IdempotencyKeyCount => Volatile.Read(ref _idempotencyKeyCount);
+
+    public int RegisteredNumberCount => Volatile.Read(ref _registeredNumberCount);
+
+    public int TopicCount => Volatile.Read(ref _topicCount);
+
+    public long TopicBytes => Volatile.Read(ref _topicBytes);
+
+    /// <summary>The used percentage of the cluster quota that is closest to its limit.</summary>
+    public long HighestQuotaUsedPercent => Volatile.Read(ref _highestQuotaUsedPercent);
+
+    /// <summary>The IDs that the whole cluster has issued, as far as this process has applied the commands.</summary>
+    public long IssuedIdCount => Volatile.Read(ref _issuedIdCount);
+
+    /// <summary>The messages of the whole cluster, as far as this process has applied the commands.</summary>
+    public long PublishedMessageCount => Volatile.Read(ref _publishedMessageCount);
+
+    public void RecordSizes(IStateView state)
+    {
+        var topics = state.Topics;
+        Volatile.Write(ref _sequenceCount, state.Sequences.Count);
+        Volatile.Write(ref _idempotencyKeyCount, state.IdempotencyKeyCount);
+        Volatile.Write(ref _registeredNumberCount, state.Registers.RetainedNumberCount);
+        Volatile.Write(ref _topicCount, topics.Count);
+        Volatile.Write(ref _topicBytes, topics.TotalSizeBytes);
+        Volatile.Write(ref _highestQuotaUsedPercent, (long)(100 * state.Quotas.MaxFractionUsed));
+    }
+
+    public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
+    {
+        var (ids, messages) = (_issuedIdCount, _publishedMessageCount);
+        for (var i = 0; i < events.Count; i++)
+        {
+            switch (events[i])
+            {
+                case IdsIssued issued:
+                    ids += issued.Count;
+                    break;
+                case MessagesPublished published:
+                    messages += published.Count;
+                    break;
+            }
+        }
+
+        Volatile.Write(ref _issuedIdCount, ids);
+        Volatile.Write(ref _publishedMessageCount, messages);
+    }
+}

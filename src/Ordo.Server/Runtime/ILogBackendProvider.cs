@@ -1,0 +1,51 @@
+using Microsoft.Extensions.Logging;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// Supplies both parts of a log backend: the pure <see cref="ILogBackend"/> and the driver for its I/O.
+/// </summary>
+internal interface ILogBackendProvider
+{
+    ILogBackendFactory Factory { get; }
+
+    /// <summary>The servers of an external backend. Empty if the members replicate the log themselves.</summary>
+    IReadOnlyList<string> Endpoints { get; }
+
+    /// <summary>Starts the driver for a member that has recovered its state and has not taken a step yet.</summary>
+    ILogBackendDriver StartDriver(LogBackendContext context);
+}
+
+/// <summary>Performs the I/O that an <see cref="ILogBackend"/> requests.</summary>
+internal interface ILogBackendDriver : IAsyncDisposable
+{
+    /// <summary>Starts the writes and sends of one step. The event loop calls it, so it must not block.</summary>
+    void Execute(MemberEffects effects);
+}
+
+/// <summary>What a driver may use of the member that it serves.</summary>
+/// <param name="Options">The settings of the member.</param>
+/// <param name="LocalHandshake">How the member introduces itself to others.</param>
+/// <param name="RecoveredState">What the member found on its disk. Read its state only while the driver starts.</param>
+/// <param name="StorageThread">Writes the member's write-ahead log.</param>
+/// <param name="PeerLinks">Sends messages to other members.</param>
+/// <param name="ReadSnapshot">Reads the member's newest snapshot.</param>
+/// <param name="Disk">The data directory, in which a driver may keep a small file of its own.</param>
+/// <param name="PostInput">Queues an input for the member. It can be called from any thread.</param>
+/// <param name="FailMember">Stops the member because of a failure.</param>
+/// <param name="Logger">The member's logger.</param>
+internal sealed record LogBackendContext(
+    MemberHostOptions Options,
+    Handshake LocalHandshake,
+    RecoveredState RecoveredState,
+    StorageThread StorageThread,
+    PeerLinks PeerLinks,
+    Func<IEnumerable<SnapshotPart>> ReadSnapshot,
+    IDisk Disk,
+    Action<MemberInput> PostInput,
+    Action<Exception> FailMember,
+    ILogger Logger
+);

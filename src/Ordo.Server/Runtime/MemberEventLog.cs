@@ -1,0 +1,109 @@
+using Microsoft.Extensions.Logging;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// Logs what changes in a running member: its role, the availability of its log, and its quota usage.
+/// </summary>
+internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger log)
+{
+    private readonly QuotaMonitor[] _quotaMonitors =
+    [
+        .. Enum.GetValues<QuotaResource>().Select(resource => new QuotaMonitor(resource)),
+    ];
+    private (LogStatus Status, bool IsAvailable)? _lastLogged;
+
+    /// <summary>Logs the changes of the last step. Returns whether the role or the availability has changed.</summary>
+    public bool LogChanges(Member member)
+    {
+        LogQuotaWarnings(member);
+        var status = member.LogBackend.Status;
+        var isAvailable = member.LogBackend.Health.IsAvailable;
+        if (
+            _lastLogged is var (last, wasAvailable)
+            && (last.Role, last.Leader, last.Term, wasAvailable)
+                == (status.Role, status.Leader, status.Term, isAvailable)
+        )
+        {
+            return false;
+        }
+
+        var previousLeader = _lastLogged?.Status.Leader ?? default;
+        _lastLogged = (status, isAvailable);
+        if (!status.Leader.IsNone)
+        {
+            LogRoleChanged(options.SelfId, status.Role, status.Term.Value, status.Leader.Value);
+        }
+        else if (!previousLeader.IsNone)
+        {
+            LogLeaderLost(options.SelfId, previousLeader.Value, status.Term.Value);
+        }
+        else if (isAvailable)
+        {
+            var endpoints = string.Join(", ", options.LogBackend.Endpoints);
+            LogBackendAvailable(options.SelfId, options.LogBackend.Factory.Name, endpoints);
+        }
+        else
+        {
+            LogNoLeader(options.SelfId, status.Role, status.Term.Value);
+        }
+
+        return true;
+    }
+
+    /// <summary>A member that replays its log does not warn, because the usage that it sees is outdated.</summary>
+    private void LogQuotaWarnings(Member member)
+    {
+        if (!member.IsCaughtUp)
+        {
+            return;
+        }
+
+        foreach (var monitor in _quotaMonitors)
+        {
+            if (monitor.ShouldWarn(member.State.Quotas.GetFractionUsed(monitor.Resource)))
+            {
+                LogQuotaAlmostUsed(monitor.Resource, QuotaAdvice.GetAdviceText(monitor.Resource));
+            }
+        }
+    }
+
+    [LoggerMessage(
+        EventId = 11,
+        Level = LogLevel.Information,
+        Message = "Member {Member}: {Role} in term {Term}, the leader is {Leader}."
+    )]
+    private partial void LogRoleChanged(int member, ConsensusRole role, long term, int leader);
+
+    [LoggerMessage(
+        EventId = 12,
+        Level = LogLevel.Debug,
+        Message = "Member {Member}: {Role} in term {Term}, without a leader."
+    )]
+    private partial void LogNoLeader(int member, ConsensusRole role, long term);
+
+    [LoggerMessage(
+        EventId = 13,
+        Level = LogLevel.Information,
+        Message = "Member {Member}: no leader any more (it was {Leader}) in term {Term}."
+    )]
+    private partial void LogLeaderLost(int member, int leader, long term);
+
+    [LoggerMessage(
+        EventId = 16,
+        Level = LogLevel.Warning,
+        Message = "The quota for {Resource} is 80% used. At 100%, requests that need more are rejected. {Advice} "
+            + "See 'ordo cluster quotas'."
+    )]
+    private partial void LogQuotaAlmostUsed(QuotaResource resource, string advice);
+
+    [LoggerMessage(
+        EventId = 28,
+        Level = LogLevel.Information,
+        Message = "Member {Member}: connected to {Backend} at {Endpoints}."
+    )]
+    private partial void LogBackendAvailable(int member, string backend, string endpoints);
+}

@@ -1,0 +1,187 @@
+using System.Runtime.InteropServices;
+using Ordo.Primitives;
+using Ordo.Replication;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// The only code that calls a <see cref="Member"/>. It feeds it inputs and time, and starts its effects.
+/// </summary>
+internal sealed class MemberEventLoop(
+    Member member,
+    MemberInbox inbox,
+    ILogBackendDriver backendDriver,
+    SnapshotJobRunner snapshots,
+    MemberSupervisor supervisor,
+    MemberServices services
+)
+{
+    /// <summary>Limits the length of a step, so that a completed flush never waits long.</summary>
+    private const int MaxInputsPerStep = 4096;
+
+    private readonly List<MemberInput> _stepInputs = new(MaxInputsPerStep);
+    private readonly MemberProgress _progress = supervisor.Lifecycle.Progress;
+    private readonly MemberMetrics _metrics = services.Metrics;
+    private readonly WaitingReads _waitingReads = services.WaitingReads;
+    private readonly StateListeners _listeners = new(services.Metrics.Features, services.WaitingReads);
+    private readonly MemberEventLog _eventLog = new(services.Options, services.Logger);
+    private Instant _timerDueAt = Instant.DistantFuture;
+    private Instant _lastNotIsolatedAt = Instant.DistantFuture;
+    private ShutdownProgress _reportedShutdownProgress;
+    private bool _hasStarted;
+    private bool _isInStep;
+    private bool _hasNewPeerStatus;
+
+    private sealed record WakeUpInput : MemberInput;
+
+    /// <summary>Steps the member until the token is canceled or a step throws.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        await using var timer = new Timer(_ => inbox.Post(new WakeUpInput()));
+        while (!stop.IsCancellationRequested)
+        {
+            var time = services.Clock.Read();
+            var nextStepAt = Step(time);
+            ReportToSupervisor();
+            if (nextStepAt > time.Now)
+            {
+                ScheduleWakeUp(timer, nextStepAt, time.Now);
+                await inbox.WaitToTakeAsync(stop);
+            }
+
+            while (_stepInputs.Count < MaxInputsPerStep && inbox.TryTake(out var input))
+            {
+                AddStepInput(input);
+            }
+        }
+    }
+
+    /// <summary>
+    /// Answers every request that has left the inbox and has no answer yet. Call it once, after the loop.
+    /// </summary>
+    /// <param name="rejection">The failure for requests that the member has not seen.</param>
+    public void FailPendingRequests(in Failure rejection)
+    {
+        _metrics.SetStatistics(null);
+        member.Stop(midStep: _isInStep).InvokeCallbacks(member.State, _listeners);
+        _waitingReads.FailAll(new Failure(FailureKind.Unavailable, Member.StoppingMessage));
+
+        // If a step threw, the member has just answered the inputs that it had processed.
+        foreach (var input in _stepInputs.Skip(_isInStep ? member.ProcessedInputCount : 0))
+        {
+            input.Reject(rejection);
+        }
+    }
+
+    /// <summary>Runs one step, and returns when the member needs the next one.</summary>
+    private Instant Step(StepTime time)
+    {
+        _isInStep = true;
+        _metrics.TraceTimings.StepStartedAt = time.Now;
+        var effects = member.Step(time, CollectionsMarshal.AsSpan(_stepInputs));
+        _progress.OnStepBegun(member);
+        _metrics.RecordEventLoopStep(_stepInputs.Count);
+
+        // The disk and the network work while the member applies the committed entries.
+        backendDriver.Execute(effects);
+        member.EndStep();
+
+        // Whatever a response shows must already be visible in the users and the metrics.
+        _progress.OnStepEnded(member);
+        supervisor.Milestones.OnStepEnded(_progress);
+        PublishMetrics();
+        effects.InvokeCallbacks(member.State, _listeners);
+        FailWaitingReadsIfIsolated(time.Now);
+        snapshots.ScheduleJobs(effects);
+        if (effects.NewConfiguration is { } configuration)
+        {
+            supervisor.OnConfigurationApplied(configuration);
+        }
+
+        _isInStep = false;
+        _stepInputs.Clear();
+        return effects.NextStepAt;
+    }
+
+    private void ReportToSupervisor()
+    {
+        if (_eventLog.LogChanges(member))
+        {
+            supervisor.InfoAtLastRoleChange = member.GetInfo();
+        }
+
+        if (!_hasStarted)
+        {
+            _hasStarted = true;
+            supervisor.OnMemberStarted();
+        }
+
+        if (member.ShutdownProgress is var progress && progress != _reportedShutdownProgress)
+        {
+            _reportedShutdownProgress = progress;
+            supervisor.OnShutdownProgress(progress);
+        }
+    }
+
+    private void AddStepInput(MemberInput input)
+    {
+        switch (input)
+        {
+            case WakeUpInput:
+                _timerDueAt = Instant.DistantFuture;
+                return;
+            case MemberInfoRequest request:
+                request.ResponseSource.TrySetResult(member.GetInfo());
+                return;
+            case SubmitCommandInput { Callback: TracingCommandCallback traced }:
+                traced.OnDequeued();
+                break;
+            case PeerMessageInput { Message: MemberStatus }:
+                _hasNewPeerStatus = true;
+                break;
+        }
+
+        _stepInputs.Add(input);
+    }
+
+    /// <summary>A reader that waits at an isolated member would miss changes that other members already have.</summary>
+    private void FailWaitingReadsIfIsolated(Instant now)
+    {
+        _lastNotIsolatedAt = member.IsCutOffFromUpdates ? Instant.Min(_lastNotIsolatedAt, now) : now;
+        if (now - _lastNotIsolatedAt > 2 * services.Options.ElectionTimeoutMax)
+        {
+            _waitingReads.FailAll(
+                new Failure(
+                    FailureKind.Unavailable,
+                    "This member receives no new entries, because it reaches no quorum or cannot write to its disk. "
+                        + "Continue reading at another member."
+                )
+            );
+        }
+    }
+
+    private void PublishMetrics()
+    {
+        _metrics.Features.RecordSizes(member.State);
+        _metrics.SetStatistics(member.Statistics);
+        _metrics.StepResponsesStartedAt = StepClock.Now;
+        if (_hasNewPeerStatus)
+        {
+            _hasNewPeerStatus = false;
+            var peers = member.GetInfo().PeerStatuses;
+            _metrics.SetPeerAppliedIndexes([
+                .. peers.Select(peer => (peer.Key.Value, peer.Value.Status.AppliedIndex.Value)),
+            ]);
+        }
+    }
+
+    /// <summary>The timer is only ever moved to an earlier instant, because an extra step is harmless.</summary>
+    private void ScheduleWakeUp(Timer timer, Instant dueAt, Instant now)
+    {
+        if (dueAt < _timerDueAt)
+        {
+            _timerDueAt = dueAt;
+            timer.Change(StepClock.GetTimerDelay(now, dueAt), Timeout.InfiniteTimeSpan);
+        }
+    }
+}

@@ -1,0 +1,93 @@
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Turns the progress of a member's life cycle into tasks that front ends can await.</summary>
+internal sealed class MemberMilestones
+{
+    private readonly TaskCompletionSource _bootstrapDecided = CreateSignal();
+    private readonly TaskCompletionSource _startupFinished = CreateSignal();
+    private readonly TaskCompletionSource _usersRecovered = CreateSignal();
+    private readonly TaskCompletionSource _firstUserApplied = CreateSignal();
+    private readonly TaskCompletionSource _stopped = CreateSignal();
+    private readonly TaskCompletionSource<string?> _stopReason = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+
+    public Task BootstrapDecided => _bootstrapDecided.Task;
+
+    public Task StartupFinished => _startupFinished.Task;
+
+    public Task UsersRecovered => _usersRecovered.Task;
+
+    public Task FirstUserApplied => _firstUserApplied.Task;
+
+    public Task Stopped => _stopped.Task;
+
+    /// <summary>
+    /// Completes with the reason as soon as the member fails, or with null once it has stopped on request.
+    /// </summary>
+    public Task<string?> StopReason => _stopReason.Task;
+
+    public void OnStatusChanged(LifecycleStatus status)
+    {
+        if (status.BootstrapState != BootstrapState.Bootstrapping && status.Phase < MemberPhase.Stopping)
+        {
+            _bootstrapDecided.TrySetResult();
+        }
+
+        if (status.HasFinishedStartup)
+        {
+            _startupFinished.TrySetResult();
+        }
+
+        // A member whose storage is closed recovers nothing more.
+        if (status is { HasFinishedStartup: true, Phase: MemberPhase.WaitingForCluster or MemberPhase.Stopped })
+        {
+            _usersRecovered.TrySetResult();
+        }
+
+        if (status.Phase == MemberPhase.Stopped)
+        {
+            _stopReason.TrySetResult(null);
+            _stopped.TrySetResult();
+        }
+    }
+
+    public void OnStepEnded(MemberProgress progress)
+    {
+        if (progress.HasAppliedUser)
+        {
+            _firstUserApplied.TrySetResult();
+        }
+
+        if (progress.HasRecoveredUsers)
+        {
+            _usersRecovered.TrySetResult();
+        }
+    }
+
+    public void OnFailed(Exception failure) => _stopReason.TrySetResult(Describe(failure));
+
+    private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>The message of an expected failure says everything. For any other, the stack trace is needed.</summary>
+    private static string Describe(Exception failure) =>
+        failure switch
+        {
+            OutOfMemoryException =>
+                "The member ran out of memory. Give it at least as much as the members had when the state was "
+                    + "written. See 'Memory and quotas' in docs/OPERATIONS.md.",
+            RaftInvariantException
+            or MemberInvariantException
+            or StorageException
+            or StateCorruptException
+            or SnapshotFormatException
+            or MalformedCommandException
+            or IOException => failure.Message,
+            _ => failure.ToString(),
+        };
+}

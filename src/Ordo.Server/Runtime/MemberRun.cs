@@ -1,0 +1,134 @@
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Owns the storage, the threads and the inbox of a member, from recovery until it has stopped.</summary>
+/// <remarks>A process has a second run if its data directory is quarantined and the member then joins again.</remarks>
+internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices services) : IDisposable
+{
+    private readonly CancellationTokenSource _stopSource = new();
+    private readonly TaskCompletionSource<DirectoryIdentity> _startSignal = new(
+        TaskCreationOptions.RunContinuationsAsynchronously
+    );
+
+    public MemberInbox Inbox { get; } = new(services.Options.MaxPendingRequests);
+
+    /// <summary>Why requests fail that the member has not seen.</summary>
+    private Failure Rejection =>
+        new(FailureKind.Unavailable, supervisor.Lifecycle.Status.Rejection ?? Member.StoppingMessage);
+
+    /// <summary>
+    /// Opens the storage, and runs the member between <see cref="StartMember"/> and <see cref="Stop"/>.
+    /// </summary>
+    /// <returns>
+    /// A task that completes when all requests are answered and the storage is closed. It never faults.
+    /// </returns>
+    public async Task RunAsync()
+    {
+        await ReportFailureOfAsync(RecoverAndRunAsync());
+        Inbox.Close(Rejection);
+    }
+
+    public void StartMember(DirectoryIdentity identity) => _startSignal.TrySetResult(identity);
+
+    /// <summary>
+    /// Ends the run. The cancellation callbacks run on another thread, because the caller holds a lock.
+    /// </summary>
+    public void Stop() => _ = _stopSource.CancelAsync();
+
+    public void Dispose() => _stopSource.Dispose();
+
+    private async Task RecoverAndRunAsync()
+    {
+        using var storage = OpenStorage();
+        if (storage is null)
+        {
+            return;
+        }
+
+        supervisor.OnStorageOpened(storage.RecoveredState);
+        var identity = await _startSignal.Task.WaitAsync(_stopSource.Token);
+        var options = services.Options;
+        using var storageThread = new StorageThread(
+            storage,
+            services.Metrics,
+            $"ordo-log-{options.SelfId}",
+            Inbox.Post,
+            supervisor.Fail
+        );
+        var member = new Member(
+            options.CreateMemberOptions(identity),
+            storage.RecoveredState,
+            (ulong)Random.Shared.NextInt64(),
+            services.Clock.Read()
+        );
+        var snapshots = new SnapshotJobRunner(
+            storage,
+            storageThread.EnqueueLogCompaction,
+            services.Metrics,
+            Inbox.Post,
+            supervisor.Fail,
+            services.Logger,
+            _stopSource.Token
+        );
+        await using var backendDriver = options.LogBackend.StartDriver(
+            new LogBackendContext(
+                options,
+                supervisor.Peers.CreateOutgoingHandshake(MemberId.None),
+                storage.RecoveredState,
+                storageThread,
+                supervisor.Peers.Links,
+                storage.ReadLatestSnapshotParts,
+                services.Directory.Disk,
+                Inbox.Post,
+                supervisor.Fail,
+                services.Logger
+            )
+        );
+        var eventLoop = new MemberEventLoop(member, Inbox, backendDriver, snapshots, supervisor, services);
+        await ReportFailureOfAsync(eventLoop.RunAsync(_stopSource.Token));
+        try
+        {
+            // Callers are answered first, because closing the storage can hang on a broken disk.
+            eventLoop.FailPendingRequests(Rejection);
+            Inbox.Close(Rejection);
+        }
+        finally
+        {
+            await snapshots.WhenIdle;
+        }
+    }
+
+    private MemberStorage? OpenStorage()
+    {
+        try
+        {
+            return services.Directory.OpenStorage(new WalOptions { SegmentBytes = services.Options.SegmentBytes });
+        }
+        catch (CorruptFileException corruption)
+        {
+            supervisor.OnStorageCorrupt(corruption);
+            return null;
+        }
+    }
+
+    private async Task ReportFailureOfAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (OperationCanceledException) when (_stopSource.IsCancellationRequested)
+        {
+            // The life cycle has ended this run.
+        }
+#pragma warning disable CA1031 // Any failure stops the member, and becomes its stop reason.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            supervisor.Fail(failure);
+        }
+    }
+}

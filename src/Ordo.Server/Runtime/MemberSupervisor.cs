@@ -1,0 +1,191 @@
+using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
+using Ordo.Replication;
+using Ordo.Storage;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// Drives a <see cref="MemberLifecycle"/> in real time. It serializes its events and carries out its effects.
+/// </summary>
+/// <remarks>
+/// The life cycle writes to the disk while the lock is held. The event loop therefore takes the lock only when the
+/// member starts and stops, and requests never take it.
+/// </remarks>
+internal sealed class MemberSupervisor : IAsyncDisposable
+{
+    private readonly Lock _lock = new();
+    private readonly MemberServices _services;
+    private readonly Timer _timer;
+    private volatile MemberRun? _run;
+    private volatile LocalMemberInfo? _infoAtLastRoleChange;
+    private Task _runTask = Task.CompletedTask;
+    private bool _isDisposed;
+
+    public MemberSupervisor(
+        MemberLifecycle lifecycle,
+        MemberServices services,
+        ILoggerFactory loggerFactory,
+        TimeProvider time
+    )
+    {
+        Lifecycle = lifecycle;
+        _services = services;
+        _timer = new Timer(_ => UpdateOrFail(lifecycle.Tick));
+        Peers = new PeerHost(this, services, loggerFactory, time);
+        Milestones.OnStatusChanged(lifecycle.Status);
+    }
+
+    /// <summary>The life cycle. Change it only through <see cref="Update"/>.</summary>
+    public MemberLifecycle Lifecycle { get; }
+
+    public MemberMilestones Milestones { get; } = new();
+
+    public PeerHost Peers { get; }
+
+    /// <summary>The inbox of the current run, or null if the storage is not open.</summary>
+    public MemberInbox? Inbox => _run?.Inbox;
+
+    /// <summary>The member's state when its role last changed, or null while it does not run.</summary>
+    public LocalMemberInfo? InfoAtLastRoleChange
+    {
+        get => _infoAtLastRoleChange;
+        set => _infoAtLastRoleChange = value;
+    }
+
+    /// <summary>
+    /// Completes when nothing uses the data directory any more, provided that the life cycle has stopped.
+    /// </summary>
+    public Task WhenStorageClosed => _runTask;
+
+    /// <summary>
+    /// Reports an event to the life cycle at the current time, and carries out the resulting effects.
+    /// </summary>
+    public void Update(Action<Instant> report)
+    {
+        lock (_lock)
+        {
+            report(StepClock.Now);
+            while (Lifecycle.Effects.TryDequeue(out var effect))
+            {
+                Execute(effect);
+            }
+
+            Milestones.OnStatusChanged(Lifecycle.Status);
+            if (!_isDisposed && Lifecycle.NextTickAt < Instant.DistantFuture)
+            {
+                _timer.Change(StepClock.GetTimerDelay(StepClock.Now, Lifecycle.NextTickAt), Timeout.InfiniteTimeSpan);
+            }
+        }
+    }
+
+    public void Fail(Exception failure) => Update(now => Lifecycle.Fail(failure, now));
+
+    public void OnStorageOpened(RecoveredState recovered) => Update(now => Lifecycle.OnStorageOpened(recovered, now));
+
+    public void OnStorageCorrupt(CorruptFileException corruption) =>
+        Update(now => Lifecycle.OnStorageCorrupt(corruption, now));
+
+    public void OnMemberStarted() => Update(_ => Lifecycle.OnMemberStarted());
+
+    public void OnShutdownProgress(ShutdownProgress progress) =>
+        Update(now => Lifecycle.OnShutdownProgress(progress, now));
+
+    /// <summary>
+    /// Reports a new configuration from another thread, because the life cycle writes it to the disk.
+    /// </summary>
+    public void OnConfigurationApplied(ClusterConfiguration configuration) =>
+        _ = Task.Run(() => UpdateOrFail(now => Lifecycle.OnConfigurationApplied(configuration, now)));
+
+    /// <summary>Closes the timer and the peer connections. Call it once the life cycle has stopped.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        lock (_lock)
+        {
+            _isDisposed = true;
+        }
+
+        await _timer.DisposeAsync();
+        await Peers.DisposeAsync();
+    }
+
+    private void UpdateOrFail(Action<Instant> report)
+    {
+        try
+        {
+            Update(report);
+        }
+#pragma warning disable CA1031 // A background task has no caller, so any failure stops the member.
+        catch (Exception failure)
+#pragma warning restore CA1031
+        {
+            Fail(failure);
+        }
+    }
+
+    private void Execute(LifecycleEffect effect)
+    {
+        switch (effect)
+        {
+            case LifecycleEffect.ConnectToPeers connect:
+                Peers.ConnectTo(connect.Configuration);
+                break;
+            case LifecycleEffect.ReconnectToPeers reconnect:
+                Peers.Reconnect(reconnect.ClosesInboundConnections);
+                break;
+            case LifecycleEffect.OpenStorage:
+                var run = _run = new MemberRun(this, _services);
+                _runTask = Task.Run(() => RunAndReportEndAsync(run));
+                break;
+            case LifecycleEffect.StartMember start:
+                _run!.StartMember(start.Identity);
+                break;
+            case LifecycleEffect.PostInput post:
+                Inbox?.Post(post.Input);
+                break;
+            case LifecycleEffect.StopMember:
+                _run!.Stop();
+                break;
+            case LifecycleEffect.Notify notice:
+                Log(notice);
+                break;
+            case LifecycleEffect.ReportFailure report:
+                Milestones.OnFailed(report.Failure);
+                break;
+            default:
+                throw new MemberInvariantException($"The host cannot carry out {effect.GetType().Name}.");
+        }
+    }
+
+    private async Task RunAndReportEndAsync(MemberRun run)
+    {
+        using (run)
+        {
+            await run.RunAsync();
+            UpdateOrFail(now =>
+            {
+                _run = null;
+                _infoAtLastRoleChange = null;
+                Lifecycle.OnStorageClosed(now);
+            });
+        }
+    }
+
+    private void Log(LifecycleEffect.Notify notice)
+    {
+        var level = notice.Event switch
+        {
+            LifecycleEvent.Joined => LogLevel.Information,
+
+            // With --bootstrap, an operator has asked for a new cluster. An embedded member creates one by default.
+            LifecycleEvent.ClusterCreated when _services.Options.SettingPrefix == "--" => LogLevel.Information,
+            LifecycleEvent.ClusterCreated
+            or LifecycleEvent.NotBootstrapped
+            or LifecycleEvent.BootstrapSkipped
+            or LifecycleEvent.Quarantined => LogLevel.Warning,
+            _ => LogLevel.Error,
+        };
+        var eventId = new EventId((int)notice.Event, notice.Event.ToString());
+        _services.Logger.Log(level, eventId, notice.Message, exception: null, static (message, _) => message);
+    }
+}

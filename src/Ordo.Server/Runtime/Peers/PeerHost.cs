@@ -1,0 +1,129 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
+using Ordo.Primitives;
+using Ordo.Replication;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// Owns the peer connections of a member. It routes handshakes to the life cycle and messages to the inbox.
+/// </summary>
+internal sealed partial class PeerHost : IPeerHost, IAsyncDisposable
+{
+    private readonly MemberSupervisor _supervisor;
+    private readonly MemberHostOptions _options;
+    private readonly ILogger _log;
+    private readonly PeerConnectionHandler _inboundConnections;
+    private readonly PeerRejectionTracker _rejections;
+
+    public PeerHost(
+        MemberSupervisor supervisor,
+        MemberServices services,
+        ILoggerFactory loggerFactory,
+        TimeProvider time
+    )
+    {
+        _supervisor = supervisor;
+        _options = services.Options;
+        _log = services.Logger;
+        _inboundConnections = new PeerConnectionHandler(
+            this,
+            loggerFactory.CreateLogger<PeerConnectionHandler>(),
+            time
+        );
+        _rejections = new PeerRejectionTracker(time);
+        Metrics = services.Metrics;
+        Links = new PeerLinks(new MemberId(_options.SelfId), _options.Members, (peer, endpoints) =>
+            new PeerLink(peer, endpoints, this, _log, time)
+        );
+    }
+
+    /// <summary>The outbound connections.</summary>
+    public PeerLinks Links { get; }
+
+    public MemberMetrics Metrics { get; }
+
+    /// <summary>Why a peer is being rejected, or null if none is.</summary>
+    public string? RejectionReason => _rejections.CurrentReason;
+
+    public bool IsBootstrapped => Lifecycle.Status.BootstrapState == BootstrapState.Bootstrapped;
+
+    public MemberCertificates? Certificates => _options.CertificateProvider?.Invoke();
+
+    /// <remarks>A member with certificates does not bootstrap a cluster with unauthenticated peers.</remarks>
+    public bool RequiresTls =>
+        Lifecycle.Status.Identity.Configuration?.RequiresPeerTls ?? _options.CertificateProvider is not null;
+
+    private MemberLifecycle Lifecycle => _supervisor.Lifecycle;
+
+    public Task ServeAsync(ConnectionContext connection) => _inboundConnections.OnConnectedAsync(connection);
+
+    /// <summary>Carries out <see cref="LifecycleEffect.ConnectToPeers"/>, under the supervisor's lock.</summary>
+    public void ConnectTo(ClusterConfiguration? configuration)
+    {
+        Links.ApplyConfiguration(configuration);
+        if (configuration is not null)
+        {
+            var admitted = configuration.Members.Where(entry => !entry.IsWaitingToJoin).Select(entry => entry.Id);
+            _inboundConnections.RestrictConnectionsToMembers([.. admitted], configuration.RequiresPeerTls);
+        }
+    }
+
+    /// <summary>Carries out <see cref="LifecycleEffect.ReconnectToPeers"/>, under the supervisor's lock.</summary>
+    public void Reconnect(bool closesInboundConnections)
+    {
+        if (closesInboundConnections)
+        {
+            _inboundConnections.RestrictConnectionsToMembers([], requiresTls: false);
+        }
+
+        Links.ReconnectAll();
+    }
+
+    public Handshake CreateOutgoingHandshake(MemberId peer)
+    {
+        Handshake? handshake = null;
+        _supervisor.Update(_ => handshake = Lifecycle.CreateHandshake(peer));
+        return handshake!;
+    }
+
+    public string? HandleHandshake(Handshake handshake)
+    {
+        HandshakeResult result = default;
+        _supervisor.Update(now =>
+        {
+            result = Lifecycle.HandleHandshake(handshake, now);
+            var hasNewAddress = result.Rejection is null && Links.RecordReceivedHandshake(handshake);
+            if (hasNewAddress)
+            {
+                ConnectTo(Lifecycle.Status.Identity.Configuration);
+            }
+        });
+
+        if (!result.IsStopping && _rejections.RecordHandshakeResult(handshake.From, result.Rejection))
+        {
+            LogPeerRejected(handshake.From.Value, result.Rejection!.Reason, _options.SelfId, _options.DataDirectory);
+        }
+
+        return result.Rejection?.Reason;
+    }
+
+    public void OnDialFailed(MemberId peer, bool isReachable) =>
+        _supervisor.Update(now => Lifecycle.OnDialFailed(peer, isReachable, now));
+
+    public void OnOutboundConnectionOpened(MemberId peer) => _supervisor.Inbox?.Post(new PeerConnectedInput(peer));
+
+    public void OnInboundConnectionClosed(MemberId peer) => _supervisor.Inbox?.Post(new PeerDisconnectedInput(peer));
+
+    public ValueTask HandleMessageAsync(MemberId from, PeerMessage message) =>
+        _supervisor.Inbox?.PostAsync(new PeerMessageInput(from, message)) ?? ValueTask.CompletedTask;
+
+    public ValueTask DisposeAsync() => Links.DisposeAsync();
+
+    [LoggerMessage(
+        EventId = 15,
+        Level = LogLevel.Warning,
+        Message = "Rejected member {Peer}: {Reason} The directory of this member {Member} is {Directory}."
+    )]
+    private partial void LogPeerRejected(int peer, string reason, int member, string directory);
+}

@@ -1,0 +1,69 @@
+using Ordo.Replication;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>
+/// Passes requests to the member's inbox while it runs, and rejects them otherwise. It takes no lock.
+/// </summary>
+internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics metrics)
+{
+    private readonly MemberLifecycle _lifecycle = supervisor.Lifecycle;
+
+    /// <summary>Returns why the member accepts no requests, or null if it does.</summary>
+    public string? GetRejection()
+    {
+        var status = _lifecycle.Status;
+        if (status is { Phase: < MemberPhase.Draining, BootstrapState: BootstrapState.Bootstrapping })
+        {
+            // A bootstrap that does not complete is often caused by a rejected peer.
+            return $"{status.Rejection} {supervisor.Peers.RejectionReason}".TrimEnd();
+        }
+
+        return status.Rejection;
+    }
+
+    /// <summary>
+    /// Submits a request. Its callback is invoked exactly once, either in this call or by the event loop.
+    /// </summary>
+    public void Submit(MemberInput request)
+    {
+        var rejection = GetRejection();
+        if (rejection is null && supervisor.Inbox?.TryPost(request) == true)
+        {
+            return;
+        }
+
+        // The inbox is full, unless the member has stopped in the meantime.
+        rejection ??= GetRejection();
+        if (rejection is null)
+        {
+            metrics.RecordBusyRejection();
+            rejection = "Busy: the inbox of this member is full. Retry after a moment.";
+        }
+
+        request.Reject(new Failure(FailureKind.Unavailable, rejection));
+    }
+
+    /// <summary>Queues an input that expects no answer. It is dropped if the member does not run.</summary>
+    public void Post(MemberInput input) => supervisor.Inbox?.Post(input);
+
+    /// <summary>Returns a copy of the member's current state, or null if it does not run.</summary>
+    public async Task<LocalMemberInfo?> GetInfoAsync()
+    {
+        var isStepping =
+            _lifecycle.Status.Phase is MemberPhase.Running or MemberPhase.Draining or MemberPhase.SavingSnapshot;
+        if (!isStepping || supervisor.Inbox is not { } inbox)
+        {
+            return null;
+        }
+
+        var response = new TaskCompletionSource<LocalMemberInfo?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (!inbox.TryPost(new MemberInfoRequest(response)))
+        {
+            return supervisor.InfoAtLastRoleChange; // An overloaded member should still show its role.
+        }
+
+        await Task.WhenAny(response.Task, supervisor.Milestones.StopReason);
+        return response.Task.IsCompleted ? await response.Task : null;
+    }
+}

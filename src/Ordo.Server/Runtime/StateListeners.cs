@@ -1,0 +1,16 @@
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Runtime;
+
+/// <summary>Delivers the events of a step to several listeners, one after the other.</summary>
+internal sealed class StateListeners(params IStateListener[] listeners) : IStateListener
+{
+    public void OnEvents(IReadOnlyList<StateEvent> events, IStateView state)
+    {
+        foreach (var listener in listeners)
+        {
+            listener.OnEvents(events, state);
+        }
+    }
+}

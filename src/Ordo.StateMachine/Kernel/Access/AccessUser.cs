@@ -1,0 +1,149 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>What a user may do. Each permission includes the lower ones.</summary>
+public enum Permission : byte
+{
+    /// <summary>What every user may do, such as listing the members or opening a session.</summary>
+    None = 0,
+
+    /// <summary>Read resources and their contents.</summary>
+    Read = 1,
+
+    /// <summary>Get IDs and publish messages.</summary>
+    Write = 2,
+
+    /// <summary>Create, change and remove resources. On all names, also change the members and users.</summary>
+    Admin = 3,
+}
+
+/// <summary>A permission on all names that start with a prefix. An empty prefix matches every name.</summary>
+public readonly record struct AccessRule(Permission Permission, string NamePrefix);
+
+/// <summary>A user of the cluster.</summary>
+/// <param name="TokenHash">The SHA-256 hash of the user's token, or empty if the user has only a certificate.</param>
+public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IReadOnlyList<AccessRule> Rules)
+{
+    public const int TokenHashLength = 32;
+
+    /// <summary>The share of each quota that a user gets by default, unless the user is a cluster admin.</summary>
+    public const int DefaultQuotaPercent = 25;
+
+    private const int MaxRules = 100;
+
+    /// <summary>The share of each quota that the user may use, from 1 to 100, or 0 for the default.</summary>
+    public int QuotaPercent { get; init; }
+
+    /// <summary>The log position at which the user was created. The user's records name it as their owner.</summary>
+    public ulong Id { get; init; }
+
+    /// <summary>The log position at which the current token was set.</summary>
+    public ulong TokenId { get; init; }
+
+    /// <summary>
+    /// When an earlier user with this name was revoked, in Unix milliseconds, or 0. Only certificates whose validity
+    /// begins after this time identify this user.
+    /// </summary>
+    public long CertificatesValidAfterMs { get; init; }
+
+    public Principal TokenPrincipal => new(PrincipalKind.Token, TokenId);
+
+    public Principal CertificatePrincipal => new(PrincipalKind.Certificate, Id);
+
+    /// <summary>Whether the user has the admin permission on all names, and so administers the cluster.</summary>
+    public bool IsClusterAdmin => HasPermission(Permission.Admin, "");
+
+    /// <summary>The share of each quota that the user may use, with the default applied.</summary>
+    public int EffectiveQuotaPercent
+    {
+        get
+        {
+            var defaultPercent = IsClusterAdmin ? 100 : DefaultQuotaPercent;
+            return QuotaPercent > 0 ? QuotaPercent : defaultPercent;
+        }
+    }
+
+    /// <summary>Returns whether the user has a permission on a name. An empty name stands for all names.</summary>
+    public bool HasPermission(Permission permission, ReadOnlySpan<char> name)
+    {
+        for (var i = 0; i < Rules.Count; i++)
+        {
+            if (Rules[i].Permission >= permission && name.StartsWith(Rules[i].NamePrefix, StringComparison.Ordinal))
+            {
+                return true;
+            }
+        }
+
+        return permission == Permission.None;
+    }
+
+    /// <summary>Works like the other overload, for the target name of an encoded command.</summary>
+    internal bool HasPermission(Permission permission, ReadOnlySpan<byte> name)
+    {
+        for (var i = 0; i < Rules.Count; i++)
+        {
+            var (granted, prefix) = Rules[i];
+            if (granted >= permission && name.Length >= prefix.Length && Ascii.Equals(name[..prefix.Length], prefix))
+            {
+                return true;
+            }
+        }
+
+        return permission == Permission.None;
+    }
+
+    /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>
+    internal string? Validate() =>
+        ResourceNameRules.Validate(Name, subject: "user")
+        ?? (
+            TokenHash.Length is 0 or TokenHashLength
+                ? null
+                : $"The hash of a token has {TokenHashLength} bytes, not {TokenHash.Length}."
+        )
+        ?? (Rules.Count <= MaxRules ? null : $"A user has at most {MaxRules} rights, not {Rules.Count}.")
+        ?? (QuotaPercent is >= 0 and <= 100 ? null : $"A user's quota must be 1 to 100 percent, not {QuotaPercent}.")
+        ?? Rules
+            .Select(rule =>
+                rule.Permission is Permission.None or > Permission.Admin ? "A right is read, write or admin."
+                : rule.NamePrefix.Length == 0 ? null
+                : ResourceNameRules.Validate(rule.NamePrefix, subject: "prefix")
+            )
+            .FirstOrDefault(error => error is not null);
+
+    internal void WriteTo(ByteWriter writer)
+    {
+        writer.WriteString(Name);
+        writer.WriteLengthPrefixedBytes(TokenHash.Span);
+        writer.WriteVarUInt64((ulong)Rules.Count);
+        foreach (var rule in Rules)
+        {
+            writer.WriteByte((byte)rule.Permission);
+            writer.WriteString(rule.NamePrefix);
+        }
+
+        writer.WriteByte((byte)QuotaPercent);
+    }
+
+    internal static AccessUser Read(scoped ref ByteReader reader)
+    {
+        var (name, tokenHash) = (reader.ReadString(), reader.ReadLengthPrefixedBytes().ToArray());
+        var rules = new AccessRule[reader.ReadBoundedVarInt32(MaxRules)];
+        for (var index = 0; index < rules.Length && !reader.HasFailed; index++)
+        {
+            rules[index] = new AccessRule((Permission)reader.ReadByte(), reader.ReadString());
+        }
+
+        var user = new AccessUser(name, tokenHash, rules) { QuotaPercent = reader.ReadByte() };
+        if (!reader.HasFailed && user.Validate() is not null)
+        {
+            reader.MarkFailed();
+        }
+
+        return user;
+    }
+}

@@ -1,0 +1,14 @@
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Read-only access to the users and their permissions.</summary>
+public interface IAccessView
+{
+    /// <summary>The users, sorted by name. Each change creates a new list, so other threads may keep one.</summary>
+    IReadOnlyList<AccessUser> Users { get; }
+
+    /// <summary>Returns whether a principal has a permission on a name now.</summary>
+    /// <param name="name">The name of a resource. If it is empty, the permission is needed on all names.</param>
+    bool IsAllowed(Principal principal, Permission permission, string name);
+}

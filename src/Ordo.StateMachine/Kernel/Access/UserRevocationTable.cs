@@ -1,0 +1,85 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Remembers when each user name was last revoked.</summary>
+/// <remarks>
+/// A certificate identifies its user by name alone. Without this table, creating a revoked name again would make the
+/// certificates of the earlier user valid again.
+/// </remarks>
+internal sealed class UserRevocationTable(IncrementalStateHash contentHash)
+{
+    internal const int MaxUserNames = 10_000;
+
+    /// <summary>The entry for all names whose revocations were evicted or lost. No user has this name.</summary>
+    private const string AllUserNamesKey = "";
+
+    private readonly SortedDictionary<string, long> _revokedAtMsByName = new(StringComparer.Ordinal);
+
+    /// <summary>Returns the latest time at which a name may have been revoked, or 0 if it never was.</summary>
+    public long GetLastRevokedAtMs(string name) =>
+        Math.Max(_revokedAtMsByName.GetValueOrDefault(name), _revokedAtMsByName.GetValueOrDefault(AllUserNamesKey));
+
+    /// <summary>Records a revocation. If the table is full, the oldest entry applies to every name instead.</summary>
+    public void Add(string name, long timeMs)
+    {
+        RecordLatestRevocation(name, timeMs);
+        while (_revokedAtMsByName.Count > MaxUserNames)
+        {
+            var oldest = _revokedAtMsByName.Where(entry => entry.Key != AllUserNamesKey).MinBy(entry => entry.Value);
+            Remove(oldest.Key);
+            RecordLatestRevocation(AllUserNamesKey, oldest.Value);
+        }
+    }
+
+    /// <summary>Records that any name may have been revoked up to this time.</summary>
+    public void AddForAllNames(long timeMs) => Add(AllUserNamesKey, timeMs);
+
+    public ISnapshotPart CaptureSnapshot() =>
+        new RowsSnapshotPart<RevocationRow>([
+            .. _revokedAtMsByName.Select(entry => new RevocationRow(entry.Key, entry.Value)),
+        ]);
+
+    public bool TryLoadSnapshotRecord(ref ByteReader fields)
+    {
+        var name = fields.ReadString();
+        var timeMs = (long)fields.ReadVarUInt64();
+        var isValid = !fields.HasFailed && timeMs >= 0 && _revokedAtMsByName.Count < MaxUserNames;
+        if (!isValid || !_revokedAtMsByName.TryAdd(name, timeMs))
+        {
+            return false;
+        }
+
+        contentHash.Add(new RevocationRow(name, timeMs));
+        return true;
+    }
+
+    private void RecordLatestRevocation(string name, long timeMs)
+    {
+        var latest = Math.Max(timeMs, _revokedAtMsByName.GetValueOrDefault(name));
+        Remove(name);
+        _revokedAtMsByName.Add(name, latest);
+        contentHash.Add(new RevocationRow(name, latest));
+    }
+
+    private void Remove(string name)
+    {
+        if (_revokedAtMsByName.Remove(name, out var timeMs))
+        {
+            contentHash.Remove(new RevocationRow(name, timeMs));
+        }
+    }
+
+    private readonly record struct RevocationRow(string UserName, long RevokedAtMs) : IStateRecord
+    {
+        public void WriteTo(ByteWriter writer)
+        {
+            writer.WriteByte((byte)AccessRecordKind.UserRevocation);
+            writer.WriteString(UserName);
+            writer.WriteVarUInt64((ulong)RevokedAtMs);
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using System.Collections.Generic;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A request that changes the state, and therefore goes through the log. Modules define the commands.</summary>
+public abstract record Command
+{
+    private protected Command() { }
+
+    /// <summary>The name of the resource that the command is about, or empty if it is about the whole cluster.</summary>
+    public virtual string TargetName => "";
+
+    /// <summary>
+    /// The permission that the sender needs on <see cref="TargetName"/>, or on all names if that is empty.
+    /// </summary>
+    public Permission RequiredPermission => GetDefinition().RequiredPermission;
+
+    /// <summary>The feature level that the cluster must have reached before the command can be applied.</summary>
+    public int RequiredFeatureLevel => GetDefinition().RequiredFeatureLevel;
+
+    /// <summary>The size of the user data in the command. Fields that are always short do not count.</summary>
+    public virtual long PayloadSizeBytes => 0;
+
+    /// <summary>Returns a message that describes the first invalid field, or null if the command is valid.</summary>
+    public abstract string? Validate();
+
+    /// <summary>Returns the fields that <c>ordo wal</c> prints after the target name.</summary>
+    /// <remarks>Each value is a string, a long or a bool. Leave out secrets and user data.</remarks>
+    public virtual IEnumerable<(string Name, object Value)> DescribeFields() => [];
+
+    /// <summary>Keeps the properties of this class out of the text of a command, which shows only its fields.</summary>
+    protected virtual bool PrintMembers(StringBuilder builder) => false;
+
+    internal abstract CommandDefinition GetDefinition();
+
+    /// <summary>Writes the fields that follow the target name. The definition's decoder reads them.</summary>
+    internal virtual void WriteFields(ByteWriter writer) { }
+
+    /// <summary>Writes the body of the command, which consists of the kind, the target name and the fields.</summary>
+    internal void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte(GetDefinition().Kind);
+        writer.WriteString(TargetName);
+        WriteFields(writer);
+    }
+}

@@ -1,0 +1,121 @@
+using System;
+using System.Diagnostics.CodeAnalysis;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Encodes and decodes commands for log entries and peer messages. See docs/FORMATS.md.</summary>
+public static class CommandCodec
+{
+    /// <summary>The maximum size of an encoded command. Batches, log records and peer frames are sized for it.</summary>
+    public const int MaxCommandBytes = 1 << 20;
+
+    /// <summary>
+    /// The latest valid time, which is the end of the year 9999 in Unix milliseconds. Sums of times cannot overflow.
+    /// </summary>
+    public const long MaxUnixTimeMs = 253_402_300_799_999;
+
+    /// <summary>Appends one encoded command.</summary>
+    /// <param name="timeMs">The cluster time, in Unix milliseconds, or 0 to leave it to the leader.</param>
+    /// <param name="wallClockMs">The member's wall clock, in Unix milliseconds. It is clamped to the valid range.</param>
+    /// <param name="principal">The sender of the command.</param>
+    /// <exception cref="ArgumentException">
+    /// The command is invalid or too large. Callers check <see cref="Command.Validate"/> before they submit it.
+    /// </exception>
+    public static void Encode(
+        ByteWriter writer,
+        Origin origin,
+        long timeMs,
+        SessionRequestId? sessionRequestId,
+        Command command,
+        long wallClockMs = 0,
+        Principal principal = default
+    )
+    {
+        ArgumentNullException.ThrowIfNull(writer);
+        ArgumentNullException.ThrowIfNull(command);
+        wallClockMs = Math.Clamp(wallClockMs, 0, MaxUnixTimeMs);
+        var header = new CommandHeader(origin, timeMs, sessionRequestId, wallClockMs, principal);
+        if ((header.Validate() ?? command.Validate()) is { } error)
+        {
+            throw new ArgumentException(error, nameof(command));
+        }
+
+        var start = writer.Length;
+        header.WriteTo(writer);
+        command.WriteTo(writer);
+        if (writer.Length - start > MaxCommandBytes)
+        {
+            throw new ArgumentException($"A command is at most {MaxCommandBytes} bytes.", nameof(command));
+        }
+    }
+
+    /// <summary>Returns a copy of a valid encoded command with another cluster time.</summary>
+    public static byte[] CopyWithClusterTime(ReadOnlySpan<byte> command, long timeMs)
+    {
+        var reader = new ByteReader(command);
+        var header = CommandHeader.Read(ref reader);
+        var writer = new ByteWriter(command.Length + sizeof(long));
+        (header with { ClusterTimeMs = timeMs }).WriteTo(writer);
+        writer.WriteBytes(command[reader.Position..]);
+        return writer.ToArray();
+    }
+
+    /// <summary>Returns whether the bytes are one valid command with this origin.</summary>
+    /// <remarks>A leader must not append anything else, because every member would stop when it applies it.</remarks>
+    /// <param name="notifiesAllMembers">Whether every member should learn at once that the command is committed.</param>
+    public static bool IsValidCommandFromOrigin(
+        Origin origin,
+        ReadOnlySpan<byte> bytes,
+        ModuleSet modules,
+        out bool notifiesAllMembers
+    )
+    {
+        var isValid = EncodedCommand.TryRead(bytes, modules, out var encoded) && encoded.Header.Origin == origin;
+        notifiesAllMembers = isValid && encoded.Definition.NotifiesAllMembers;
+        return isValid;
+    }
+
+    /// <summary>Returns whether an encoded command creates, changes or revokes a user.</summary>
+    public static bool ChangesUsers(ReadOnlySpan<byte> command)
+    {
+        var reader = new ByteReader(command);
+        CommandHeader.Read(ref reader);
+        return reader.ReadByte() == SetAccessCommand.Definition.Kind;
+    }
+
+    /// <summary>Decodes one command. Returns false if it is malformed, out of range, or of an unknown kind.</summary>
+    /// <param name="modules">The modules that define the commands, or null for those of the product.</param>
+    public static bool TryRead(
+        ReadOnlySpan<byte> bytes,
+        [NotNullWhen(true)] out CommandEnvelope? envelope,
+        ModuleSet? modules = null
+    )
+    {
+        if (!EncodedCommand.TryRead(bytes, modules ?? OrdoModules.Default, out var encoded))
+        {
+            envelope = null;
+            return false;
+        }
+
+        envelope = new CommandEnvelope(
+            encoded.Header.Origin,
+            encoded.Header.ClusterTimeMs,
+            encoded.Header.SessionRequestId,
+            encoded.ToCommand(),
+            encoded.Header.WallClockMs,
+            encoded.Header.Principal
+        );
+        return true;
+    }
+}
+
+/// <summary>A decoded log entry, which consists of a command and the fields of its header.</summary>
+public sealed record CommandEnvelope(
+    Origin Origin,
+    long ClusterTimeMs,
+    SessionRequestId? SessionRequestId,
+    Command Command,
+    long WallClockMs = 0,
+    Principal Principal = default
+);

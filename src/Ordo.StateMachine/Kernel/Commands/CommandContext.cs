@@ -1,0 +1,32 @@
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The context in which a command is executed.</summary>
+/// <param name="LogPosition">The command's position among all applied commands.</param>
+/// <param name="ClusterTimeMs">The cluster time, in Unix milliseconds. Use it for everything that expires.</param>
+/// <param name="User">The command's user. It is null for the system, and in a cluster without users.</param>
+internal readonly record struct CommandContext(ulong LogPosition, long ClusterTimeMs, AccessUser? User = null)
+{
+    /// <summary>
+    /// The wall clock of the member that received the request, in Unix milliseconds. It can be wrong and can go
+    /// backward, so it must not decide when something expires.
+    /// </summary>
+    public long WallClockMs { get; init; }
+
+    /// <summary>The list that receives the events, or null if nobody listens.</summary>
+    public List<StateEvent>? Events { private get; init; }
+
+    /// <summary>The owner of the records that the command creates, or 0 if they have none.</summary>
+    public ulong OwnerUserId => User?.Id ?? 0;
+
+    /// <summary>Returns whether the command may create or reconfigure the resource with this name.</summary>
+    public bool HasAdminPermissionOn(string name) => User is null || User.HasPermission(Permission.Admin, name);
+
+    /// <summary>Reports a change that the command has made, and sets the position of the event.</summary>
+    public void Emit(StateEvent stateEvent)
+    {
+        stateEvent.Position = LogPosition;
+        Events?.Add(stateEvent);
+    }
+}

@@ -1,0 +1,53 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Reads the fields that <see cref="Command.WriteFields"/> wrote.</summary>
+/// <remarks>
+/// A decoder does not need to check ranges, because the kernel calls <see cref="Command.Validate"/> on its result. It
+/// must not throw, even if the reader has failed.
+/// </remarks>
+internal delegate TCommand CommandDecoder<out TCommand>(string targetName, ref ByteReader fields)
+    where TCommand : Command;
+
+/// <summary>Returns whether an encoded command is complete and valid, without allocating memory.</summary>
+internal delegate bool InPlaceValidator(ReadOnlySpan<byte> targetName, ReadOnlySpan<byte> fields);
+
+/// <summary>What the kernel needs to know about one kind of command.</summary>
+/// <param name="kind">The byte that identifies the command in the log. A kind must never be reused.</param>
+/// <param name="requiredPermission">The permission that the sender needs on the command's target name.</param>
+internal abstract class CommandDefinition(byte kind, Permission requiredPermission)
+{
+    public byte Kind => kind;
+
+    public Permission RequiredPermission => requiredPermission;
+
+    /// <summary>The feature level that introduced the command.</summary>
+    public int RequiredFeatureLevel { get; init; } = FeatureLevel.Initial;
+
+    /// <summary>
+    /// Whether clients of other members may be waiting for the command's events. If so, the leader sends the new commit
+    /// index to every member at once. Otherwise, most members learn it from the next message or heartbeat.
+    /// </summary>
+    public bool NotifiesAllMembers { get; init; }
+
+    /// <summary>
+    /// Set only for the few commands that are too frequent to be decoded into objects. The kernel then validates the
+    /// bytes with this function, and the module executes them with an <see cref="EncodedCommandHandler"/>.
+    /// </summary>
+    public InPlaceValidator? ValidateInPlace { get; init; }
+
+    public abstract Command Decode(string targetName, ref ByteReader fields);
+}
+
+/// <inheritdoc/>
+internal sealed class CommandDefinition<TCommand>(
+    byte kind,
+    Permission requiredPermission,
+    CommandDecoder<TCommand> decode
+) : CommandDefinition(kind, requiredPermission)
+    where TCommand : Command
+{
+    public override Command Decode(string targetName, ref ByteReader fields) => decode(targetName, ref fields);
+}

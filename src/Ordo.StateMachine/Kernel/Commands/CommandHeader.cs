@@ -1,0 +1,67 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The fields that precede every command in the log. They are not part of the request's digest.</summary>
+/// <param name="ClusterTimeMs">The cluster time, in Unix milliseconds, or 0 if the leader did not advance it.</param>
+/// <param name="WallClockMs">The wall clock of the member that received the request, in Unix milliseconds.</param>
+internal readonly record struct CommandHeader(
+    Origin Origin,
+    long ClusterTimeMs,
+    SessionRequestId? SessionRequestId,
+    long WallClockMs,
+    Principal Principal
+)
+{
+    private const byte HasSessionRequestIdFlag = 1;
+    private const int PrincipalKindShift = 1;
+
+    /// <summary>Returns a message that describes the first invalid field, or null if all are valid.</summary>
+    public string? Validate()
+    {
+        if (!Origin.IsValid)
+        {
+            return "The member, incarnation and command number of the origin must be at least 1.";
+        }
+
+        return
+            ClusterTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs || WallClockMs is < 0 or > CommandCodec.MaxUnixTimeMs
+            ? "The time must be 0 to 253402300799999 Unix milliseconds (the year 9999)."
+            : SessionRequestId?.Validate();
+    }
+
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)Origin.Member.Value);
+        writer.WriteVarUInt64(Origin.Incarnation);
+        writer.WriteVarUInt64(Origin.CommandNumber);
+        writer.WriteVarUInt64((ulong)ClusterTimeMs);
+        writer.WriteVarUInt64((ulong)WallClockMs);
+        var sessionFlag = SessionRequestId.HasValue ? HasSessionRequestIdFlag : 0;
+        writer.WriteByte((byte)(sessionFlag | ((int)Principal.Kind << PrincipalKindShift)));
+        SessionRequestId?.WriteTo(writer);
+        Principal.WriteCredentialId(writer);
+    }
+
+    public static CommandHeader Read(ref ByteReader reader)
+    {
+        var origin = new Origin(
+            new MemberId(reader.ReadBoundedVarInt32(MemberId.MaxValue)),
+            reader.ReadVarUInt64(),
+            reader.ReadVarUInt64()
+        );
+        var clusterTimeMs = (long)reader.ReadVarUInt64();
+        var wallClockMs = (long)reader.ReadVarUInt64();
+        var flags = reader.ReadByte();
+        SessionRequestId? session =
+            (flags & HasSessionRequestIdFlag) != 0 ? StateMachine.SessionRequestId.Read(ref reader) : null;
+        var principal = Principal.Read((PrincipalKind)(flags >> PrincipalKindShift), ref reader);
+        var header = new CommandHeader(origin, clusterTimeMs, session, wallClockMs, principal);
+        if (header.Validate() is not null || principal.Kind > PrincipalKind.Certificate)
+        {
+            reader.MarkFailed();
+        }
+
+        return header;
+    }
+}

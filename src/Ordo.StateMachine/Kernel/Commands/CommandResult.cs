@@ -1,0 +1,63 @@
+using System;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Where the stored result of an earlier execution was found.</summary>
+public enum ReplaySource : byte
+{
+    /// <summary>The command was executed now.</summary>
+    None = 0,
+
+    /// <summary>The client session had stored the result under the request number.</summary>
+    Session = 1,
+
+    /// <summary>An earlier request with the same idempotency key had produced the result.</summary>
+    IdempotencyKey = 2,
+}
+
+/// <summary>The result of one command.</summary>
+public readonly record struct CommandResult
+{
+    public CommandStatus Status { get; init; }
+
+    /// <summary>The details, or null. The command and the status document which type it has.</summary>
+    public ResultPayload? Payload { get; init; }
+
+    /// <summary>
+    /// Whether and how the result was replayed. If a session repeats a request that its idempotency key had answered,
+    /// this stays <see cref="ReplaySource.IdempotencyKey"/>, so that the client sees the same result both times.
+    /// </summary>
+    public ReplaySource Replay { get; init; }
+
+    /// <summary>
+    /// Whether the rejection may go away by itself or through an admin, as a lack of quota or permission does. A session
+    /// does not store such a result, so the client can send the same request number again.
+    /// </summary>
+    public bool IsTransient { get; init; }
+
+    public bool IsReplayed => Replay != ReplaySource.None;
+
+    public bool IsReplayedByIdempotencyKey => Replay == ReplaySource.IdempotencyKey;
+
+    /// <summary>The rejection of a command whose user lacks a permission.</summary>
+    public static CommandResult Forbidden => Transient(CommandStatus.Forbidden);
+
+    public static CommandResult Ok(ResultPayload? payload = null) => FromStatus(CommandStatus.Ok, payload);
+
+    public static CommandResult FromStatus(CommandStatus status, ResultPayload? payload = null) =>
+        new() { Status = status, Payload = payload };
+
+    /// <summary>Returns a rejection that <see cref="IsTransient"/>.</summary>
+    public static CommandResult Transient(CommandStatus status, ResultPayload? payload = null) =>
+        FromStatus(status, payload) with
+        {
+            IsTransient = true,
+        };
+
+    /// <summary>Returns the payload, whose type the caller knows from the command and the status.</summary>
+    /// <exception cref="InvalidOperationException">The result has no payload of this type.</exception>
+    public TPayload GetPayload<TPayload>()
+        where TPayload : ResultPayload =>
+        Payload as TPayload
+        ?? throw new InvalidOperationException($"Expected a payload of type {typeof(TPayload).Name}, but got {this}.");
+}

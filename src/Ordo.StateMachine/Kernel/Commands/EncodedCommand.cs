@@ -1,0 +1,86 @@
+using System;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A valid command as it is stored in a log entry. The spans refer to the bytes of that entry.</summary>
+internal readonly ref struct EncodedCommand
+{
+    public CommandHeader Header { get; private init; }
+
+    public CommandDefinition Definition { get; private init; }
+
+    /// <summary>The kind, target name and fields. They identify the request, regardless of who sent it when.</summary>
+    public ReadOnlySpan<byte> Body { get; private init; }
+
+    /// <inheritdoc cref="Command.TargetName"/>
+    public ReadOnlySpan<byte> TargetName { get; private init; }
+
+    /// <summary>The bytes that <see cref="Command.WriteFields"/> wrote.</summary>
+    public ReadOnlySpan<byte> Fields { get; private init; }
+
+    /// <summary>The command that was decoded for validation. Null if it was validated in place.</summary>
+    private Command? Decoded { get; init; }
+
+    /// <summary>Reads and validates a whole log entry.</summary>
+    /// <returns>False if the entry is malformed, out of range, too long, or unknown to these modules.</returns>
+    public static bool TryRead(ReadOnlySpan<byte> bytes, ModuleSet modules, out EncodedCommand command)
+    {
+        command = default;
+        var reader = new ByteReader(bytes);
+        var header = CommandHeader.Read(ref reader);
+        var body = bytes[reader.Position..];
+        var definition = modules.FindCommand(reader.ReadByte());
+        var targetName = reader.ReadLengthPrefixedBytes();
+        if (reader.HasFailed || definition is null || bytes.Length > CommandCodec.MaxCommandBytes)
+        {
+            return false;
+        }
+
+        var fields = bytes[reader.Position..];
+        Command? decoded = null;
+        var isValid = definition.ValidateInPlace is { } validate
+            ? validate(targetName, fields)
+            : TryDecode(definition, targetName, fields, out decoded);
+
+        // A member must stop at a level that it does not support, even if it knows all commands that follow.
+        if (!isValid || (decoded is RaiseFeatureLevelCommand raise && raise.TargetLevel > modules.MaxFeatureLevel))
+        {
+            return false;
+        }
+
+        command = new EncodedCommand
+        {
+            Header = header,
+            Definition = definition,
+            Body = body,
+            TargetName = targetName,
+            Fields = fields,
+            Decoded = decoded,
+        };
+        return true;
+    }
+
+    public Command ToCommand()
+    {
+        var reader = new ByteReader(Fields);
+        return Decoded ?? Definition.Decode(Encoding.UTF8.GetString(TargetName), ref reader);
+    }
+
+    private static bool TryDecode(
+        CommandDefinition definition,
+        ReadOnlySpan<byte> targetName,
+        ReadOnlySpan<byte> fields,
+        out Command command
+    )
+    {
+        var name = Encoding.UTF8.GetString(targetName);
+        var reader = new ByteReader(fields);
+        command = definition.Decode(name, ref reader);
+
+        // The kernel authorizes the name in the entry. A command about the whole cluster must not have one, or a
+        // permission on that name would be enough to send it.
+        return reader.IsFullyConsumed && command.TargetName == name && command.Validate() is null;
+    }
+}

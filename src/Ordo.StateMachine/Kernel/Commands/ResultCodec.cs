@@ -1,0 +1,66 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Encodes results for the hash chain and for the responses that sessions store.</summary>
+internal sealed class ResultCodec
+{
+    private const byte NoPayloadKind = 0;
+
+    private readonly ResultDefinition?[] _definitionsByKind = new ResultDefinition?[byte.MaxValue + 1];
+
+    /// <exception cref="InvalidOperationException">The kind is reserved or already registered.</exception>
+    public void Add(ResultDefinition definition)
+    {
+        if (definition.Kind == NoPayloadKind || _definitionsByKind[definition.Kind] is not null)
+        {
+            throw new InvalidOperationException($"The result kind {definition.Kind} is reserved or registered twice.");
+        }
+
+        _definitionsByKind[definition.Kind] = definition;
+    }
+
+    /// <remarks><see cref="CommandResult.IsTransient"/> is not written, because such results are not stored.</remarks>
+    /// <exception cref="InvalidOperationException">No module has registered the type of the payload.</exception>
+    public void Write(ByteWriter writer, in CommandResult result)
+    {
+        writer.WriteByte((byte)result.Status);
+        writer.WriteByte((byte)result.Replay);
+        if (result.Payload is not { } payload)
+        {
+            writer.WriteByte(NoPayloadKind);
+            return;
+        }
+
+        // Every result is written for the hash chain. A missing registration therefore fails on the first use of the
+        // payload, and not much later, when a session replays it or a snapshot is loaded.
+        var definition = payload.GetDefinition();
+        if (_definitionsByKind[definition.Kind] != definition)
+        {
+            throw new InvalidOperationException($"No module has registered the result {payload.GetType().Name}.");
+        }
+
+        writer.WriteByte(definition.Kind);
+        payload.WriteFields(writer);
+    }
+
+    /// <summary>Reads what <see cref="Write"/> wrote. The reader fails if the result is malformed.</summary>
+    public CommandResult Read(ref ByteReader reader)
+    {
+        var status = (CommandStatus)reader.ReadByte();
+        var replay = (ReplaySource)reader.ReadByte();
+        var kind = reader.ReadByte();
+        var payload = _definitionsByKind[kind]?.Decode(ref reader);
+        var isUnknownPayload = payload is null && kind != NoPayloadKind;
+        if (status == CommandStatus.None || !Enum.IsDefined(status) || !Enum.IsDefined(replay) || isUnknownPayload)
+        {
+            reader.MarkFailed();
+        }
+
+        return CommandResult.FromStatus(status, payload) with
+        {
+            Replay = replay,
+        };
+    }
+}

@@ -1,0 +1,27 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The details of a <see cref="CommandResult"/>. Modules define the payloads as immutable records.</summary>
+public abstract record ResultPayload
+{
+    private protected ResultPayload() { }
+
+    internal abstract ResultDefinition GetDefinition();
+
+    /// <summary>Writes the fields. They are hashed, so equal payloads must produce equal bytes.</summary>
+    internal abstract void WriteFields(ByteWriter writer);
+}
+
+/// <summary>Reads the fields that <see cref="ResultPayload.WriteFields"/> wrote. It must not throw.</summary>
+internal delegate ResultPayload ResultDecoder(ref ByteReader fields);
+
+/// <summary>What the kernel needs to know about one type of payload.</summary>
+/// <param name="kind">The byte that identifies the type in stored responses. It must not be 0 or be reused.</param>
+/// <param name="decode">Reads the payload.</param>
+internal sealed class ResultDefinition(byte kind, ResultDecoder decode)
+{
+    public byte Kind => kind;
+
+    public ResultDecoder Decode => decode;
+}

@@ -1,0 +1,29 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The position and cluster time of the last applied command, and the hash chain over all results so far.
+/// </summary>
+internal readonly record struct ApplyProgressRow(ulong LastAppliedPosition, long ClusterTimeMs, ulong ResultChainHash)
+    : IStateRecord
+{
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)CoreRecordKind.ApplyProgress);
+        writer.WriteUInt64(LastAppliedPosition);
+        writer.WriteUInt64((ulong)ClusterTimeMs);
+        writer.WriteUInt64(ResultChainHash);
+    }
+
+    public static ApplyProgressRow Read(ref ByteReader reader)
+    {
+        var row = new ApplyProgressRow(reader.ReadUInt64(), (long)reader.ReadUInt64(), reader.ReadUInt64());
+        if (row.ClusterTimeMs is < 0 or > CommandCodec.MaxUnixTimeMs)
+        {
+            reader.MarkFailed();
+        }
+
+        return row;
+    }
+}

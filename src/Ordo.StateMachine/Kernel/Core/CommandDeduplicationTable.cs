@@ -1,0 +1,119 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// Remembers the last applied command of each member, so that its commands take effect once and in order.
+/// </summary>
+internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash)
+{
+    private readonly LastAppliedCommandRow[] _lastAppliedByMember = new LastAppliedCommandRow[MemberId.MaxValue + 1];
+    private int _memberCount;
+
+    /// <summary>Returns the last applied command of a member. Its numbers are 0 if there was none.</summary>
+    public LastAppliedCommandRow GetLastApplied(MemberId member) => _lastAppliedByMember[member.Value];
+
+    /// <summary>Whether the origin is the next one of its member.</summary>
+    public ApplyOutcome CheckForDuplicateOrOutOfOrder(Origin origin)
+    {
+        ref readonly var last = ref _lastAppliedByMember[origin.Member.Value];
+        if (origin.Incarnation < last.Incarnation)
+        {
+            return ApplyOutcome.StaleIncarnation;
+        }
+
+        var lastNumber = origin.Incarnation == last.Incarnation ? last.CommandNumber : 0;
+        if (origin.CommandNumber <= lastNumber)
+        {
+            return ApplyOutcome.DuplicateOrigin;
+        }
+
+        return origin.CommandNumber == lastNumber + 1 ? ApplyOutcome.Applied : ApplyOutcome.OriginOutOfOrder;
+    }
+
+    public void RecordApplied(Origin origin)
+    {
+        ref var row = ref _lastAppliedByMember[origin.Member.Value];
+        var next = new LastAppliedCommandRow(origin.Member, origin.Incarnation, origin.CommandNumber);
+        if (row.Member.IsNone)
+        {
+            row = next;
+            contentHash.Add(row);
+            _memberCount++;
+            return;
+        }
+
+        contentHash.ReplaceRecordAndUpdateHash(ref row, next);
+    }
+
+    /// <summary>Forgets all members.</summary>
+    public void Clear()
+    {
+        foreach (ref readonly var row in _lastAppliedByMember.AsSpan())
+        {
+            if (!row.Member.IsNone)
+            {
+                contentHash.Remove(row);
+            }
+        }
+
+        Array.Clear(_lastAppliedByMember);
+        _memberCount = 0;
+    }
+
+    public LastAppliedCommandRow[] CaptureSnapshot()
+    {
+        var rows = new LastAppliedCommandRow[_memberCount];
+        var index = 0;
+        foreach (ref readonly var row in _lastAppliedByMember.AsSpan())
+        {
+            if (!row.Member.IsNone)
+            {
+                rows[index++] = row;
+            }
+        }
+
+        return rows;
+    }
+
+    /// <summary>Loads a row from a snapshot. Returns false if the rows are not sorted by member.</summary>
+    public bool TryLoadSnapshotRecord(in LastAppliedCommandRow row)
+    {
+        if (_lastAppliedByMember.AsSpan(row.Member.Value).IndexOfAnyExcept(default(LastAppliedCommandRow)) >= 0)
+        {
+            return false;
+        }
+
+        RecordApplied(new Origin(row.Member, row.Incarnation, row.CommandNumber));
+        return true;
+    }
+}
+
+/// <summary>The origin of the last applied command of one member.</summary>
+internal readonly record struct LastAppliedCommandRow(MemberId Member, ulong Incarnation, ulong CommandNumber)
+    : IStateRecord
+{
+    public void WriteTo(ByteWriter writer)
+    {
+        writer.WriteByte((byte)CoreRecordKind.LastAppliedCommand);
+        writer.WriteUInt32((uint)Member.Value);
+        writer.WriteUInt64(Incarnation);
+        writer.WriteUInt64(CommandNumber);
+    }
+
+    public static LastAppliedCommandRow Read(ref ByteReader reader)
+    {
+        var row = new LastAppliedCommandRow(
+            new MemberId((int)reader.ReadUInt32()),
+            reader.ReadUInt64(),
+            reader.ReadUInt64()
+        );
+        if (!new Origin(row.Member, row.Incarnation, row.CommandNumber).IsValid)
+        {
+            reader.MarkFailed();
+        }
+
+        return row;
+    }
+}

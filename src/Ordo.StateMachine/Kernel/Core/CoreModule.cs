@@ -1,0 +1,133 @@
+using System;
+using System.Collections.Generic;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The kinds of records in the section of the <see cref="CoreModule"/>, in their order.</summary>
+internal enum CoreRecordKind : byte
+{
+    ApplyProgress = 1,
+    FeatureLevel = 2,
+    LastAppliedCommand = 3,
+    ClusterConfiguration = 4,
+}
+
+/// <summary>
+/// The records that the kernel keeps about the log: the position, the feature level, the last applied origins and the
+/// cluster configuration.
+/// </summary>
+internal sealed class CoreModule : StateModule
+{
+    private readonly IncrementalStateHash _contentHash;
+    private readonly int _maxFeatureLevel;
+    private ApplyProgressRow _progress;
+    private FeatureLevelRow _featureLevel = new(FeatureLevel.Initial);
+    private ClusterConfigurationRow? _clusterConfiguration;
+
+    public CoreModule(IncrementalStateHash contentHash, int maxFeatureLevel)
+    {
+        _contentHash = contentHash;
+        _maxFeatureLevel = maxFeatureLevel;
+        Origins = new CommandDeduplicationTable(contentHash);
+        contentHash.Add(_progress);
+        contentHash.Add(_featureLevel);
+    }
+
+    public override string SectionName => "core";
+
+    public CommandDeduplicationTable Origins { get; }
+
+    public ApplyProgressRow Progress
+    {
+        get => _progress;
+        set => _contentHash.ReplaceRecordAndUpdateHash(ref _progress, value);
+    }
+
+    public int ClusterFeatureLevel => _featureLevel.Level;
+
+    public ReadOnlyMemory<byte> ClusterConfiguration => _clusterConfiguration?.Bytes ?? default;
+
+    public override void Register(ModuleRegistry registry)
+    {
+        registry.AddCommand(RaiseFeatureLevelCommand.Definition, RaiseFeatureLevel);
+        registry.AddResults(ReusedIdempotencyKey.Definition);
+    }
+
+    public void SetClusterConfiguration(ReadOnlySpan<byte> configuration)
+    {
+        if (_clusterConfiguration is { } previous)
+        {
+            _contentHash.Remove(previous);
+        }
+
+        var row = new ClusterConfigurationRow(configuration.ToArray());
+        _contentHash.Add(row);
+        _clusterConfiguration = row;
+    }
+
+    /// <summary>The members of the new cluster count their incarnations from the start.</summary>
+    public override void OnRestore(CommandContext context) => Origins.Clear();
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
+    {
+        parts.Add(new RowsSnapshotPart<ApplyProgressRow>([_progress]));
+        parts.Add(new RowsSnapshotPart<FeatureLevelRow>([_featureLevel]));
+        parts.Add(new RowsSnapshotPart<LastAppliedCommandRow>(Origins.CaptureSnapshot()));
+        if (_clusterConfiguration is { } configuration)
+        {
+            parts.Add(new RowsSnapshotPart<ClusterConfigurationRow>([configuration]));
+        }
+    }
+
+    public override bool CanRecordFollow(byte previousKind, byte kind) =>
+        kind > previousKind || (kind == previousKind && kind == (byte)CoreRecordKind.LastAppliedCommand);
+
+    public override bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
+    {
+        switch ((CoreRecordKind)kind)
+        {
+            case CoreRecordKind.ApplyProgress:
+                Progress = ApplyProgressRow.Read(ref fields);
+                return true;
+            case CoreRecordKind.FeatureLevel:
+                return TryLoadFeatureLevel(fields.ReadByte());
+            case CoreRecordKind.LastAppliedCommand:
+                var origin = LastAppliedCommandRow.Read(ref fields);
+                return !fields.HasFailed && Origins.TryLoadSnapshotRecord(origin);
+            case CoreRecordKind.ClusterConfiguration:
+                SetClusterConfiguration(fields.ReadBytes(fields.RemainingBytes));
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    private CommandResult RaiseFeatureLevel(RaiseFeatureLevelCommand command, CommandContext context)
+    {
+        SetFeatureLevel(Math.Max(command.TargetLevel, ClusterFeatureLevel));
+        return CommandResult.Ok();
+    }
+
+    private bool TryLoadFeatureLevel(byte level)
+    {
+        if (level > _maxFeatureLevel)
+        {
+            throw new SnapshotFormatException(
+                $"The snapshot has feature level {level}, but this version of Ordo supports only level "
+                    + $"{_maxFeatureLevel}. Use a newer version."
+            );
+        }
+
+        SetFeatureLevel(level);
+        return level >= FeatureLevel.Initial;
+    }
+
+    private void SetFeatureLevel(int level) =>
+        _contentHash.ReplaceRecordAndUpdateHash(ref _featureLevel, new FeatureLevelRow((byte)level));
+}

@@ -1,0 +1,53 @@
+namespace Ordo.StateMachine;
+
+/// <summary>Read-only access to the replicated state. This is all that a read receives.</summary>
+/// <remarks>
+/// Each module adds an extension property for its own view, such as <c>state.Topics</c>. A view shows the live state,
+/// so it may be used only on the member's event loop, and must not be kept.
+/// </remarks>
+public interface IStateView
+{
+    /// <summary>
+    /// The number of commands and configuration changes that have been applied. Rejected commands count, and duplicates
+    /// do not.
+    /// </summary>
+    ulong Position { get; }
+
+    /// <summary>The highest cluster time that has been applied, in Unix milliseconds.</summary>
+    long ClusterTimeMs { get; }
+
+    StateHash Hash { get; }
+
+    /// <summary>The feature level that the cluster has reached.</summary>
+    int ClusterFeatureLevel { get; }
+
+    /// <summary>The number of idempotency keys, including expired ones that have not been removed yet.</summary>
+    int IdempotencyKeyCount { get; }
+
+    IAccessView AccessControl { get; }
+
+    IQuotasView Quotas { get; }
+
+    ISessionsView Sessions { get; }
+
+    /// <summary>Returns the view that a module has registered.</summary>
+    /// <exception cref="System.InvalidOperationException">No module has registered this view.</exception>
+    TView GetView<TView>()
+        where TView : class;
+
+    /// <summary>Finds the result of an earlier request by its session or by its idempotency key.</summary>
+    /// <remarks>
+    /// A member uses this for its pending commands when it installs a snapshot that already includes them. A principal
+    /// finds only the results that it could also get by repeating the request now.
+    /// </remarks>
+    /// <returns>False if the state does not have the result. The request may still have taken effect.</returns>
+    bool TryFindStoredResult(
+        SessionRequestId? sessionRequestId,
+        Command command,
+        Principal principal,
+        out CommandResult result
+    );
+
+    /// <summary>Captures the state. This takes microseconds for a small state, and milliseconds for a full one.</summary>
+    StateSnapshot CreateSnapshot();
+}

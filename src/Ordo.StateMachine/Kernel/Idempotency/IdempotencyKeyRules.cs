@@ -1,0 +1,35 @@
+using System;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The limits of idempotency keys and their retention. Each check returns an error message, or null.</summary>
+public static class IdempotencyKeyRules
+{
+    public const int MaxLength = 200;
+
+    /// <summary>How long a new sequence keeps keys by default, so that a retry after a weekend finds its key.</summary>
+    public const long DefaultRetentionMs = 7 * DayMs;
+
+    public const long MinRetentionMs = 1000;
+
+    public const long MaxRetentionMs = 30 * DayMs;
+
+    private const long DayMs = 24L * 60 * 60 * 1000;
+
+    private const char MinVisibleChar = '!';
+    private const char MaxVisibleChar = '~';
+
+    public static string? Validate(string? key) =>
+        key is { Length: > 0 and <= MaxLength }
+        && !key.AsSpan().ContainsAnyExceptInRange(MinVisibleChar, MaxVisibleChar)
+            ? null
+            : "A key must be 1 to 200 visible ASCII characters (! to ~, no space).";
+
+    public static string? ValidateRetention(long milliseconds) =>
+        milliseconds is >= MinRetentionMs and <= MaxRetentionMs
+            ? null
+            : "A key retention must be 1000 to 2592000000 milliseconds (1 second to 30 days).";
+
+    internal static bool IsValid(ReadOnlySpan<byte> key) =>
+        key.Length is > 0 and <= MaxLength && !key.ContainsAnyExceptInRange((byte)MinVisibleChar, (byte)MaxVisibleChar);
+}

@@ -1,0 +1,97 @@
+using System;
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The idempotency keys of all modules. A key is removed when it expires, and never to free space.</summary>
+internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
+{
+    /// <summary>Every table that is not empty, by its first expiry.</summary>
+    private readonly PriorityQueue<IdempotencyKeyTable, ExpiryQueueEntry> _tablesByExpiry = new();
+
+    public int TotalKeyCount { get; private set; }
+
+    /// <summary>Whether the table has the maximum number of keys that a snapshot may contain.</summary>
+    public bool IsFull => TotalKeyCount >= limits.MaxIdempotencyKeys;
+
+    /// <summary>
+    /// Returns the result that rejects a command, or null if it has no key or its key fits the quota.
+    /// </summary>
+    public CommandResult? CheckQuota(ReadOnlySpan<byte> key, CommandContext context) =>
+        key.IsEmpty
+            ? null
+            : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForIdempotencyKey(key.Length));
+
+    /// <summary>Adds a record to the table of its owner. There must be room.</summary>
+    public void Add(IdempotencyKeyTable table, IdempotencyRecord record)
+    {
+        contentHash.Add(table.Add(record));
+        TotalKeyCount++;
+        quotas.AddUsage(QuotaResource.Keys, record.OwnerUserId, MemoryFootprint.ForIdempotencyKey(record.Key.Length));
+        if (table.Count == 1)
+        {
+            ScheduleExpiry(table);
+        }
+    }
+
+    /// <summary>
+    /// Removes some expired keys. Expiry, name and age alone decide which, so that every member removes the same.
+    /// </summary>
+    public void RemoveExpired(long timeMs)
+    {
+        var remaining = limits.MaxIdempotencyKeysExpiredPerCommand;
+        while (remaining > 0 && _tablesByExpiry.TryPeek(out var table, out var expiry) && expiry.ExpiresAtMs <= timeMs)
+        {
+            do
+            {
+                RefundQuota(table.OldestRecord);
+                contentHash.Remove(table.RemoveOldest());
+                TotalKeyCount--;
+                remaining--;
+            } while (remaining > 0 && table.Count > 0 && table.EarliestExpiresAtMs <= timeMs);
+
+            _tablesByExpiry.Dequeue();
+            if (table.Count > 0)
+            {
+                ScheduleExpiry(table);
+            }
+        }
+    }
+
+    /// <summary>Forgets all keys of an owner that is removed.</summary>
+    public void RemoveTable(IdempotencyKeyTable table)
+    {
+        if (table.Count > 0)
+        {
+            contentHash.Remove(table.RecordHashSum);
+            TotalKeyCount -= table.Count;
+            _tablesByExpiry.Remove(table, out _, out _);
+            foreach (var record in table.CaptureSnapshot().EnumerateRecords())
+            {
+                RefundQuota(record);
+            }
+        }
+    }
+
+    private void RefundQuota(IdempotencyRecord record) =>
+        quotas.SubtractUsage(
+            QuotaResource.Keys,
+            record.OwnerUserId,
+            MemoryFootprint.ForIdempotencyKey(record.Key.Length)
+        );
+
+    private void ScheduleExpiry(IdempotencyKeyTable table) =>
+        _tablesByExpiry.Enqueue(table, new ExpiryQueueEntry(table.EarliestExpiresAtMs, table.ScopeName));
+}
+
+/// <summary>
+/// When something of a name goes. Time and name alone decide about the order, so that it is the same on every member.
+/// </summary>
+internal readonly record struct ExpiryQueueEntry(long ExpiresAtMs, string ScopeName) : IComparable<ExpiryQueueEntry>
+{
+    public int CompareTo(ExpiryQueueEntry other)
+    {
+        var byTime = ExpiresAtMs.CompareTo(other.ExpiresAtMs);
+        return byTime != 0 ? byTime : string.CompareOrdinal(ScopeName, other.ScopeName);
+    }
+}

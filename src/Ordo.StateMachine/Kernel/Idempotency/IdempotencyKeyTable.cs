@@ -1,0 +1,90 @@
+using System;
+using System.Collections.Generic;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// The idempotency keys of one resource, with a set for lookups and a queue for expiry. Only <see
+/// cref="IdempotencyKeyStore"/> changes it.
+/// </summary>
+internal sealed class IdempotencyKeyTable
+{
+    private readonly HashSet<IdempotencyRecord> _byKey = new(IdempotencyKeyComparer.Instance);
+    private readonly HashSet<IdempotencyRecord>.AlternateLookup<ReadOnlySpan<byte>> _byKeyBytes;
+    private readonly KeyExpiryQueue _byExpiry = new();
+
+    public IdempotencyKeyTable(string scopeName)
+    {
+        ScopeName = scopeName;
+        HashSeed = ComputeHashSeed(scopeName);
+        _byKeyBytes = _byKey.GetAlternateLookup<ReadOnlySpan<byte>>();
+    }
+
+    /// <summary>Identifies the resource that the keys belong to. It must be unique among all modules.</summary>
+    public string ScopeName { get; }
+
+    /// <summary>What the hashes of these keys begin with, so that a key counts for its owner only.</summary>
+    public ulong HashSeed { get; }
+
+    /// <summary>The sum of the hashes of all records here: what the content loses when the owner is removed.</summary>
+    public ulong RecordHashSum { get; private set; }
+
+    /// <summary>How many records are held, expired ones that are not swept yet included.</summary>
+    public int Count => _byExpiry.Count;
+
+    /// <summary>The record that expires first. There must be one.</summary>
+    public IdempotencyRecord OldestRecord => _byExpiry.Peek();
+
+    /// <summary>When the first record expires. There must be one.</summary>
+    public long EarliestExpiresAtMs => _byExpiry.Peek().ExpiresAtMs;
+
+    /// <summary>When the record added last expires. There must be one.</summary>
+    public long LatestExpiresAtMs => _byExpiry.Last.ExpiresAtMs;
+
+    public static ulong ComputeHashSeed(string scopeName)
+    {
+        Span<byte> name = stackalloc byte[ResourceNameRules.MaxLength + 1];
+        return Hash64.Compute(name[..Encoding.ASCII.GetBytes(scopeName, name)]);
+    }
+
+    /// <summary>Finds a key that has not expired.</summary>
+    public bool TryFind(ReadOnlySpan<byte> key, long timeMs, out IdempotencyRecord record) =>
+        _byKeyBytes.TryGetValue(key, out record) && record.ExpiresAtMs > timeMs;
+
+    /// <summary>
+    /// Adds a record that expires last, and gives its hash. It takes the place of an expired one of the same key.
+    /// </summary>
+    public ulong Add(IdempotencyRecord record)
+    {
+        _byKey.Remove(record);
+        _byKey.Add(record);
+        _byExpiry.Enqueue(record);
+        var hash = IncrementalStateHash.ComputeRecordHash(record.Bytes, HashSeed);
+        RecordHashSum += hash;
+        return hash;
+    }
+
+    /// <summary>Removes the record that expires first, and gives its hash.</summary>
+    public ulong RemoveOldest()
+    {
+        var record = _byExpiry.Dequeue();
+        if (_byKey.TryGetValue(record, out var current) && ReferenceEquals(current.Bytes, record.Bytes))
+        {
+            _byKey.Remove(record);
+        }
+
+        // Quotas count only the remaining keys, so a table that has shrunk must release its memory.
+        if (_byKey.Capacity > 16 && _byKey.Count < _byKey.Capacity / 4)
+        {
+            _byKey.TrimExcess();
+        }
+
+        var hash = IncrementalStateHash.ComputeRecordHash(record.Bytes, HashSeed);
+        RecordHashSum -= hash;
+        return hash;
+    }
+
+    public KeyExpiryQueue.KeyQueueSnapshot CaptureSnapshot() => _byExpiry.CaptureSnapshot();
+}

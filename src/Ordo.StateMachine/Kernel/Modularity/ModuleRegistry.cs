@@ -1,0 +1,90 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Executes a command directly from its bytes, which the kernel has validated and authorized.</summary>
+internal delegate CommandResult EncodedCommandHandler(in EncodedCommand command, CommandContext context);
+
+/// <summary>A kind of command, together with the module that executes it.</summary>
+internal sealed record CommandRegistration(
+    CommandDefinition Definition,
+    StateModule Module,
+    EncodedCommandHandler Execute
+);
+
+/// <summary>The modules of one state, and what they have registered.</summary>
+/// <remarks>Registering a section name, command kind, result kind or view twice throws an exception.</remarks>
+internal sealed class ModuleRegistry
+{
+    private readonly List<StateModule> _modules = [];
+    private readonly CommandRegistration?[] _commandsByKind = new CommandRegistration?[byte.MaxValue + 1];
+    private readonly Dictionary<Type, object> _viewsByType = [];
+
+    /// <summary>The modules, in the order of their snapshot sections.</summary>
+    public IReadOnlyList<StateModule> Modules => _modules;
+
+    public IEnumerable<CommandDefinition> CommandDefinitions =>
+        _commandsByKind.OfType<CommandRegistration>().Select(command => command.Definition);
+
+    public ResultCodec Results { get; } = new();
+
+    /// <summary>Adds a module and lets it register. What it registers belongs to it.</summary>
+    public void AddModule(StateModule module)
+    {
+        if (_modules.Exists(other => other.SectionName == module.SectionName))
+        {
+            throw new InvalidOperationException($"The snapshot section '{module.SectionName}' is registered twice.");
+        }
+
+        _modules.Add(module);
+        module.Register(this);
+    }
+
+    /// <summary>Registers a command. The kernel validates and authorizes it before it calls the handler.</summary>
+    public void AddCommand<TCommand>(
+        CommandDefinition<TCommand> definition,
+        Func<TCommand, CommandContext, CommandResult> execute
+    )
+        where TCommand : Command =>
+        AddInPlaceCommand(definition, (in command, context) => execute((TCommand)command.ToCommand(), context));
+
+    /// <summary>Registers a command that is executed without being decoded into an object.</summary>
+    /// <seealso cref="CommandDefinition.ValidateInPlace"/>
+    public void AddInPlaceCommand(CommandDefinition definition, EncodedCommandHandler execute)
+    {
+        var module = _modules[^1];
+        if (_commandsByKind[definition.Kind] is { } existing)
+        {
+            throw new InvalidOperationException(
+                $"The command kind {definition.Kind} is registered by both '{existing.Module.SectionName}' and "
+                    + $"'{module.SectionName}'."
+            );
+        }
+
+        _commandsByKind[definition.Kind] = new CommandRegistration(definition, module, execute);
+    }
+
+    /// <summary>Registers the types of payload that the module's commands return.</summary>
+    public void AddResults(params ResultDefinition[] definitions) => Array.ForEach(definitions, Results.Add);
+
+    /// <summary>Registers the interface through which reads see the module. It must not allow changes.</summary>
+    public void AddView<TView>(TView view)
+        where TView : class
+    {
+        if (!_viewsByType.TryAdd(typeof(TView), view))
+        {
+            throw new InvalidOperationException($"The view {typeof(TView).Name} is registered twice.");
+        }
+    }
+
+    public CommandRegistration GetCommand(CommandDefinition definition) =>
+        _commandsByKind[definition.Kind]
+        ?? throw new InvalidOperationException($"No module has registered the command kind {definition.Kind}.");
+
+    public TView GetView<TView>()
+        where TView : class =>
+        _viewsByType.GetValueOrDefault(typeof(TView)) as TView
+        ?? throw new InvalidOperationException($"No module has registered the view {typeof(TView).Name}.");
+}

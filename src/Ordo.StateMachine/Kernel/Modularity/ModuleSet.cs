@@ -1,0 +1,50 @@
+using System;
+using System.Collections.Generic;
+using System.Linq;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Describes which feature modules a state consists of. It is immutable, and many states can share it.</summary>
+/// <remarks>The product uses <see cref="OrdoModules.Default"/>. Tests and the simulator add a module to that.</remarks>
+public sealed class ModuleSet
+{
+    private readonly Func<ModuleServices, StateModule[]> _createModules;
+    private readonly CommandDefinition?[] _commandsByKind = new CommandDefinition?[byte.MaxValue + 1];
+
+    /// <param name="maxFeatureLevel">The highest feature level that the modules support.</param>
+    /// <param name="createModules">Creates new, empty modules for one state.</param>
+    /// <exception cref="InvalidOperationException">The registrations of the modules conflict.</exception>
+    internal ModuleSet(int maxFeatureLevel, Func<ModuleServices, StateModule[]> createModules)
+    {
+        MaxFeatureLevel = maxFeatureLevel;
+        _createModules = createModules;
+
+        // Creating one state checks the registrations, and yields the definitions that decode commands without a state.
+        foreach (var definition in new OrdoState(this).Registry.CommandDefinitions)
+        {
+            if (definition.RequiredFeatureLevel > maxFeatureLevel)
+            {
+                throw new InvalidOperationException(
+                    $"The command kind {definition.Kind} requires feature level {definition.RequiredFeatureLevel}, but "
+                        + $"the highest supported level is {maxFeatureLevel}."
+                );
+            }
+
+            _commandsByKind[definition.Kind] = definition;
+        }
+    }
+
+    /// <summary>The highest feature level that a member with these modules supports.</summary>
+    public int MaxFeatureLevel { get; }
+
+    /// <summary>All commands, including those of the kernel.</summary>
+    internal IEnumerable<CommandDefinition> Commands => _commandsByKind.OfType<CommandDefinition>();
+
+    internal CommandDefinition? FindCommand(byte kind) => _commandsByKind[kind];
+
+    internal StateModule[] CreateModules(ModuleServices services) => _createModules(services);
+
+    /// <summary>Returns a set that has one more module.</summary>
+    internal ModuleSet With(int maxFeatureLevel, Func<ModuleServices, StateModule> createModule) =>
+        new(maxFeatureLevel, services => [.. _createModules(services), createModule(services)]);
+}

@@ -1,0 +1,79 @@
+using System;
+using System.Collections.Generic;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>One feature of the state machine, with its commands, results, reads, events and snapshot section.</summary>
+/// <remarks>
+/// A module must be deterministic. What it does may depend only on the commands that it has executed, and on nothing
+/// that its snapshot section leaves out. It keeps <see cref="ModuleServices.ContentHash"/> equal to the sum of the
+/// hashes of the records in that section.
+/// </remarks>
+internal abstract class StateModule
+{
+    /// <summary>The name of the module's snapshot section. It must be unique, and must never change.</summary>
+    public abstract string SectionName { get; }
+
+    /// <summary>The version of the section that the module writes.</summary>
+    public virtual byte SectionVersion => 1;
+
+    /// <summary>Registers the module's commands, result payloads and view. The kernel calls it once.</summary>
+    public abstract void Register(ModuleRegistry registry);
+
+    /// <summary>Removes records that have expired by the cluster time. The kernel calls it before every command.</summary>
+    /// <remarks>Each call must do a bounded amount of work, and must remove the same records on every member.</remarks>
+    public virtual void RemoveExpired(CommandContext context) { }
+
+    /// <summary>Finds the result of one of the module's commands by its idempotency key, and changes nothing.</summary>
+    /// <returns>The result as the first execution returned it, or null if the key has no result for this request.</returns>
+    public virtual CommandResult? FindResultByIdempotencyKey(Command command, long clusterTimeMs) => null;
+
+    /// <summary>
+    /// Lets the module replace a result of one of its commands before a session replays it, and changes nothing. This
+    /// is for a result that has become unsafe to use.
+    /// </summary>
+    public virtual CommandResult ReviseStoredResult(string targetName, in CommandResult result) => result;
+
+    /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
+    /// <remarks>The old cluster may have applied more commands after the backup, and clients may have seen them.</remarks>
+    /// <param name="context">
+    /// The position at which the new cluster starts, the cluster time of the backup, and the time of the restore.
+    /// </param>
+    public virtual void OnRestore(CommandContext context) { }
+
+    /// <summary>Captures the module's records in the order in which they are written.</summary>
+    /// <remarks>
+    /// This runs on the event loop and must be quick. Another thread writes the parts while commands continue, so they
+    /// must copy or share only what does not change. A module without records gets no section. Older builds can
+    /// therefore load the snapshot until a new module is first used.
+    /// </remarks>
+    public abstract void CaptureSnapshot(ICollection<ISnapshotPart> parts);
+
+    /// <summary>Starts to load a section. Returns false if the module cannot read this version.</summary>
+    public virtual bool TryBeginSection(byte version) => version == SectionVersion;
+
+    /// <summary>Returns whether a record may follow another one. The first record follows kind 0.</summary>
+    /// <remarks>The content hash does not depend on the order of records, so the module has to check the order.</remarks>
+    public virtual bool CanRecordFollow(byte previousKind, byte kind) => kind >= previousKind;
+
+    /// <summary>Loads one record of the module's section. Returns false if it is invalid or of an unknown kind.</summary>
+    /// <param name="kind">The first byte of the record. The kinds 1 to 254 are the module's to define.</param>
+    /// <param name="fields">The rest of the record. The module must read all of it.</param>
+    /// <param name="record">The whole record.</param>
+    /// <param name="context">The position and cluster time of the snapshot.</param>
+    public abstract bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    );
+}
+
+/// <summary>The services that the kernel gives to a feature module.</summary>
+internal sealed record ModuleServices(
+    IncrementalStateHash ContentHash,
+    StateLimits Limits,
+    QuotaTable Quotas,
+    IdempotencyKeyStore IdempotencyKeys
+);

@@ -1,0 +1,311 @@
+using System;
+using System.Collections.Generic;
+using System.Globalization;
+using System.Text;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The replicated state. It is a deterministic machine that applies the commands of the log.</summary>
+/// <remarks>
+/// <para>Members that have applied the same commands have the same state, results and events. One thread owns the
+/// state, and only a <see cref="StateSnapshot"/> may be used on another one.</para>
+/// <para>This class is the kernel. It deduplicates, authorizes and hashes commands, and passes each one to the
+/// <see cref="StateModule"/> that has registered it. It does not know the feature modules.</para>
+/// </remarks>
+public sealed class OrdoState : IStateView
+{
+    /// <summary>
+    /// How far the position of a restored cluster advances for each second since 1970. This is more than a cluster can
+    /// apply. Positions stay below 2⁵³, which JavaScript represents exactly, until about the year 2240.
+    /// </summary>
+    private const int RestoredPositionsPerSecond = 1 << 20;
+
+    private readonly IncrementalStateHash _contentHash = new();
+    private readonly ByteWriter _scratch = new();
+    private readonly CoreModule _core;
+    private readonly QuotaTable _quotas;
+    private readonly IdempotencyKeyStore _idempotencyKeys;
+    private readonly SessionTable _sessions;
+    private readonly AccessTable _access;
+    private readonly StateModule[] _modules;
+
+    /// <summary>Creates an empty state with the modules of the product.</summary>
+    public OrdoState()
+        : this(OrdoModules.Default) { }
+
+    /// <summary>Creates an empty state.</summary>
+    public OrdoState(ModuleSet modules)
+        : this(modules, StateLimits.Default) { }
+
+    internal OrdoState(StateLimits limits)
+        : this(OrdoModules.Default, limits) { }
+
+    internal OrdoState(ModuleSet modules, StateLimits limits)
+    {
+        Modules = modules;
+        _core = new CoreModule(_contentHash, modules.MaxFeatureLevel);
+        _quotas = new QuotaTable(_contentHash, limits);
+        _idempotencyKeys = new IdempotencyKeyStore(_contentHash, limits, _quotas);
+        _sessions = new SessionTable(_contentHash, limits, _quotas, Registry.Results);
+        _access = new AccessTable(_contentHash, _sessions);
+
+        var services = new ModuleServices(_contentHash, limits, _quotas, _idempotencyKeys);
+        _modules = [_core, _quotas, _access, _sessions, .. modules.CreateModules(services)];
+        Array.ForEach(_modules, Registry.AddModule);
+    }
+
+    /// <summary>The feature modules that this state was created with.</summary>
+    public ModuleSet Modules { get; }
+
+    /// <inheritdoc/>
+    public ulong Position => _core.Progress.LastAppliedPosition;
+
+    /// <inheritdoc/>
+    public long ClusterTimeMs => _core.Progress.ClusterTimeMs;
+
+    /// <inheritdoc/>
+    public StateHash Hash => new(_contentHash.Value, _core.Progress.ResultChainHash);
+
+    /// <inheritdoc/>
+    public int ClusterFeatureLevel => _core.ClusterFeatureLevel;
+
+    /// <inheritdoc/>
+    public int IdempotencyKeyCount => _idempotencyKeys.TotalKeyCount;
+
+    /// <inheritdoc/>
+    public IAccessView AccessControl => _access;
+
+    /// <inheritdoc/>
+    public IQuotasView Quotas => _quotas;
+
+    /// <inheritdoc/>
+    public ISessionsView Sessions => _sessions;
+
+    /// <summary>The cluster configuration that was applied last, or empty if it has never changed.</summary>
+    public ReadOnlyMemory<byte> EncodedClusterConfiguration => _core.ClusterConfiguration;
+
+    internal ModuleRegistry Registry { get; } = new();
+
+    /// <inheritdoc/>
+    public TView GetView<TView>()
+        where TView : class => Registry.GetView<TView>();
+
+    /// <summary>Applies one committed command. The effect depends only on the state and on these bytes.</summary>
+    /// <param name="entry">The encoded command.</param>
+    /// <param name="events">The list to which the events of the command are appended, or null.</param>
+    /// <exception cref="MalformedCommandException">The bytes are not a valid command. Nothing changed.</exception>
+    public ApplyResult Apply(ReadOnlySpan<byte> entry, List<StateEvent>? events = null)
+    {
+        var command = ReadCommand(entry);
+        var origin = command.Header.Origin;
+        var outcome = _core.Origins.CheckForDuplicateOrOutOfOrder(origin);
+        if (outcome != ApplyOutcome.Applied)
+        {
+            return new ApplyResult(outcome, origin, Result: default, Position);
+        }
+
+        _core.Origins.RecordApplied(origin);
+        var result = ExecuteAtNextPosition(command, events);
+        return new ApplyResult(ApplyOutcome.Applied, origin, result, Position);
+    }
+
+    /// <summary>Applies a change of the cluster configuration. It takes one position, as a command does.</summary>
+    public void ApplyClusterConfiguration(ReadOnlySpan<byte> configuration)
+    {
+        _core.SetClusterConfiguration(configuration);
+        AdvancePosition(ClusterTimeMs, CommandResult.Ok());
+    }
+
+    /// <summary>Applies a command that is not in any log, with the system principal.</summary>
+    /// <remarks>Call this only on the state of a backup that is being restored.</remarks>
+    /// <param name="command">A valid command.</param>
+    /// <param name="wallClockMs">The time of the restore, in Unix milliseconds.</param>
+    public CommandResult ApplyDuringRestore(Command command, long wallClockMs)
+    {
+        // The encoding requires an origin, but it is not recorded.
+        var origin = new Origin(new MemberId(1), Incarnation: 1, CommandNumber: 1);
+        var writer = new ByteWriter();
+        CommandCodec.Encode(writer, origin, ClusterTimeMs, sessionRequestId: null, command, wallClockMs);
+        return ExecuteAtNextPosition(ReadCommand(writer.WrittenSpan), events: null);
+    }
+
+    /// <summary>Turns the state of a backup into the initial state of a new cluster.</summary>
+    /// <remarks>
+    /// The position jumps far ahead of any that the old cluster can have reached since the backup. Each module decides
+    /// in <see cref="StateModule.OnRestore"/> what else must change.
+    /// </remarks>
+    /// <param name="configuration">The encoded configuration of the new cluster.</param>
+    /// <param name="nowMs">
+    /// The time of the restore, in Unix milliseconds. Two restores of one backup thus start at different positions.
+    /// </param>
+    public void PrepareForRestoredCluster(ReadOnlySpan<byte> configuration, long nowMs)
+    {
+        var position = Math.Max(
+            (ulong)(nowMs / 1000) * RestoredPositionsPerSecond,
+            Position + RestoredPositionsPerSecond
+        );
+        var context = new CommandContext(position, ClusterTimeMs) { WallClockMs = nowMs };
+        foreach (var module in _modules)
+        {
+            module.OnRestore(context);
+        }
+
+        _core.SetClusterConfiguration(configuration);
+        _core.Progress = _core.Progress with { LastAppliedPosition = position };
+    }
+
+    /// <summary>
+    /// Makes earlier certificates invalid for a user that is created later. Existing users are not affected.
+    /// </summary>
+    /// <remarks>This is not a logged command. Call it only on the state of a backup that is being restored.</remarks>
+    /// <param name="name">The user name, or null for all names.</param>
+    /// <param name="timeMs">The time of the restore, in Unix milliseconds.</param>
+    public void RecordUserRevocation(string? name, long timeMs) => _access.RecordUserRevocation(name, timeMs);
+
+    /// <inheritdoc/>
+    public bool TryFindStoredResult(
+        SessionRequestId? sessionRequestId,
+        Command command,
+        Principal principal,
+        out CommandResult result
+    )
+    {
+        result = default;
+        if (
+            !_access.TryResolveUser(principal, out var user)
+            || user?.HasPermission(command.RequiredPermission, command.TargetName) == false
+        )
+        {
+            return false;
+        }
+
+        var module = Registry.GetCommand(command.GetDefinition()).Module;
+        var context = new CommandContext(Position, ClusterTimeMs, user);
+        if (
+            sessionRequestId is { } request
+            && _sessions.TryFindResponse(request.SessionId, request.RequestNumber, context, out var response)
+        )
+        {
+            var stored = response.ReadResultIfDigestMatches(ComputeDigest(command), Registry.Results);
+            result = module.ReviseStoredResult(command.TargetName, stored);
+            return true;
+        }
+
+        var found = module.FindResultByIdempotencyKey(command, ClusterTimeMs);
+        result = found.GetValueOrDefault();
+        return found.HasValue;
+    }
+
+    /// <summary>Returns the incarnation and number of a member's last applied command, or zeros.</summary>
+    public (ulong Incarnation, ulong Number) GetLastAppliedCommandId(MemberId member)
+    {
+        var row = _core.Origins.GetLastApplied(member);
+        return (row.Incarnation, row.CommandNumber);
+    }
+
+    /// <inheritdoc/>
+    public StateSnapshot CreateSnapshot() => new(this);
+
+    private EncodedCommand ReadCommand(ReadOnlySpan<byte> entry) =>
+        EncodedCommand.TryRead(entry, Modules, out var command)
+            ? command
+            : throw new MalformedCommandException(Position, entry.Length);
+
+    private CommandResult ExecuteAtNextPosition(in EncodedCommand command, List<StateEvent>? events)
+    {
+        var context = new CommandContext(Position + 1, Math.Max(ClusterTimeMs, command.Header.ClusterTimeMs))
+        {
+            WallClockMs = command.Header.WallClockMs,
+            Events = events,
+        };
+        _idempotencyKeys.RemoveExpired(context.ClusterTimeMs);
+        foreach (var module in _modules)
+        {
+            module.RemoveExpired(context);
+        }
+
+        var result = AuthorizeAndExecute(command, context);
+        AdvancePosition(context.ClusterTimeMs, result);
+        return result;
+    }
+
+    /// <summary>Checks the command's principal against the users at this log position, and executes it.</summary>
+    private CommandResult AuthorizeAndExecute(in EncodedCommand command, CommandContext context)
+    {
+        var definition = command.Definition;
+        if (definition.RequiredFeatureLevel > ClusterFeatureLevel)
+        {
+            return CommandResult.Transient(CommandStatus.FeatureLevelTooLow);
+        }
+
+        if (!_access.TryResolveUser(command.Header.Principal, out var user))
+        {
+            return CommandResult.FromStatus(CommandStatus.Unauthenticated);
+        }
+
+        if (user is not null && !user.HasPermission(definition.RequiredPermission, command.TargetName))
+        {
+            return CommandResult.Forbidden;
+        }
+
+        context = context with { User = user };
+        var registration = Registry.GetCommand(definition);
+        return command.Header.SessionRequestId is { } request
+            ? ExecuteInSession(request, registration, command, context)
+            : registration.Execute(command, context);
+    }
+
+    /// <summary>Executes a request of a session at most once. A repeated request gets the stored result.</summary>
+    private CommandResult ExecuteInSession(
+        in SessionRequestId request,
+        CommandRegistration registration,
+        in EncodedCommand command,
+        CommandContext context
+    )
+    {
+        var digest = StoredResponse.ComputeRequestDigest(command.Body);
+        if (_sessions.AdmitOrReplayRequest(request, digest, context, out var result) is not { } session)
+        {
+            return result.IsReplayed
+                ? registration.Module.ReviseStoredResult(Encoding.UTF8.GetString(command.TargetName), result)
+                : result;
+        }
+
+        result = registration.Execute(command, context);
+        if (!result.IsTransient)
+        {
+            _sessions.StoreResult(session, request.RequestNumber, digest, result);
+        }
+
+        return result;
+    }
+
+    private ulong ComputeDigest(Command command)
+    {
+        _scratch.Clear();
+        command.WriteTo(_scratch);
+        return StoredResponse.ComputeRequestDigest(_scratch.WrittenSpan);
+    }
+
+    /// <summary>Takes the next position, and extends the hash chain with the result and the new content.</summary>
+    private void AdvancePosition(long clusterTimeMs, in CommandResult result)
+    {
+        _scratch.Clear();
+        Registry.Results.Write(_scratch, result);
+        _scratch.WriteUInt64(_contentHash.Value);
+        var chainHash = Hash64.Compute(_scratch.WrittenSpan, _core.Progress.ResultChainHash);
+        _core.Progress = new ApplyProgressRow(Position + 1, clusterTimeMs, chainHash);
+    }
+}
+
+/// <summary>What members compare to check that their states at the same position are equal.</summary>
+/// <param name="ContentHash">The sum of the hashes of all records.</param>
+/// <param name="ResultChainHash">The hash chain over all results so far.</param>
+public readonly record struct StateHash(ulong ContentHash, ulong ResultChainHash)
+{
+    public override string ToString() =>
+        ContentHash.ToString("x16", CultureInfo.InvariantCulture)
+        + "-"
+        + ResultChainHash.ToString("x16", CultureInfo.InvariantCulture);
+}

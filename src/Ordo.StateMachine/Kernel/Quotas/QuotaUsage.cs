@@ -1,0 +1,30 @@
+namespace Ordo.StateMachine;
+
+/// <summary>An amount of a <see cref="QuotaResource"/>.</summary>
+/// <param name="RecordCount">The number of records.</param>
+/// <param name="MemoryBytes">The estimated memory that the records use.</param>
+public readonly record struct QuotaUsage(long RecordCount, long MemoryBytes)
+{
+    internal QuotaUsage Plus(QuotaUsage other) => new(RecordCount + other.RecordCount, MemoryBytes + other.MemoryBytes);
+
+    internal QuotaUsage Minus(QuotaUsage other) =>
+        new(RecordCount - other.RecordCount, MemoryBytes - other.MemoryBytes);
+}
+
+/// <summary>Estimates how much memory the records of the kernel use on a 64-bit runtime.</summary>
+/// <remarks>
+/// Each module has a similar class for its own records. The estimates decide whether a command is rejected, so they
+/// must be equal on all members. They depend only on what is in the snapshot, and changing one requires a new feature
+/// level. <c>QuotaTests</c> compares them with measurements.
+/// </remarks>
+internal static class MemoryFootprint
+{
+    /// <summary>The longest encoding of the three numbers and the owner that follow the text of a key.</summary>
+    private const int IdempotencyKeyMetadataBytes = 32;
+
+    public static QuotaUsage PerSession => new(1, 256);
+
+    public static QuotaUsage ForIdempotencyKey(int keyLength) => new(1, 56 + IdempotencyKeyMetadataBytes + keyLength);
+
+    public static QuotaUsage ForStoredResponse(int recordLength) => new(1, 40 + recordLength);
+}

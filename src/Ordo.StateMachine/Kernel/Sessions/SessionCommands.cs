@@ -1,0 +1,42 @@
+using System.Collections.Generic;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Opens a client session. The payload of a success is <see cref="OpenedSession"/>.</summary>
+public sealed record OpenSessionCommand : Command
+{
+    internal static CommandDefinition<OpenSessionCommand> Definition { get; } =
+        new(kind: 16, Permission.None, static (_, ref _) => new());
+
+    public override string? Validate() => null;
+
+    internal override CommandDefinition GetDefinition() => Definition;
+}
+
+/// <summary>Ends a client session and discards its stored responses.</summary>
+public sealed record CloseSessionCommand(ulong SessionId) : Command
+{
+    internal static CommandDefinition<CloseSessionCommand> Definition { get; } =
+        new(kind: 17, Permission.None, static (_, ref reader) => new(reader.ReadVarUInt64()));
+
+    public override string? Validate() => SessionId == 0 ? "The session id must be at least 1." : null;
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() => [("id", (long)SessionId)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64(SessionId);
+}
+
+/// <summary>The result of a successful <see cref="OpenSessionCommand"/>.</summary>
+/// <param name="SessionId">The position of the command that opened the session, which is never reused.</param>
+public sealed record OpenedSession(ulong SessionId) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 3, static (ref reader) => new OpenedSession(reader.ReadVarUInt64()));
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64(SessionId);
+}

@@ -1,0 +1,349 @@
+using System;
+using System.Collections.Generic;
+using System.Diagnostics.CodeAnalysis;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The kinds of records in the section of the <see cref="SessionTable"/>.</summary>
+internal enum SessionRecordKind : byte
+{
+    Session = 1,
+    StoredResponse = 2,
+}
+
+/// <summary>
+/// The client sessions and their stored responses, which let a client retry a request without repeating its effect.
+/// </summary>
+internal sealed class SessionTable(
+    IncrementalStateHash contentHash,
+    StateLimits limits,
+    QuotaTable quotas,
+    ResultCodec resultCodec
+) : StateModule, ISessionsView
+{
+    /// <summary>A session expires when it has been idle for longer than this, in cluster time.</summary>
+    public const long IdleTimeoutMs = 24L * 60 * 60 * 1000;
+
+    private readonly Dictionary<ulong, Session> _byId = [];
+    private readonly LinkedList<Session> _byLastUse = [];
+    private readonly ByteWriter _scratch = new();
+
+    public override string SectionName => "sessions";
+
+    public int Count => _byId.Count;
+
+    public int StoredResponseCount => (int)quotas.GetUsage(QuotaResource.Responses).RecordCount;
+
+    /// <summary>Removes a limited number of expired sessions, the least recently used first.</summary>
+    public override void RemoveExpired(CommandContext context)
+    {
+        for (
+            var remaining = limits.MaxSessionsExpiredPerCommand;
+            remaining > 0
+                && _byLastUse.First is { } oldest
+                && HasIdleTimeoutExpired(oldest.Value, context.ClusterTimeMs);
+            remaining--
+        )
+        {
+            Remove(oldest.Value);
+        }
+    }
+
+    public override void Register(ModuleRegistry registry)
+    {
+        registry.AddCommand(OpenSessionCommand.Definition, OpenSession);
+        registry.AddCommand(CloseSessionCommand.Definition, CloseSession);
+        registry.AddResults(OpenedSession.Definition);
+    }
+
+    /// <summary>Ends all sessions, because the backup lacks the responses that they received after it.</summary>
+    public override void OnRestore(CommandContext context)
+    {
+        while (_byLastUse.First is { } oldest)
+        {
+            Remove(oldest.Value);
+        }
+    }
+
+    /// <summary>Opens a session whose ID is the position of the command.</summary>
+    private CommandResult OpenSession(OpenSessionCommand command, CommandContext context)
+    {
+        if (quotas.CheckQuota(QuotaResource.Sessions, context.User, MemoryFootprint.PerSession) is { } quotaRejection)
+        {
+            return quotaRejection;
+        }
+
+        Add(
+            new SessionRow(
+                context.LogPosition,
+                context.ClusterTimeMs,
+                LowestPendingRequestNumber: 1,
+                context.OwnerUserId
+            )
+        );
+        return CommandResult.Ok(new OpenedSession(context.LogPosition));
+    }
+
+    private CommandResult CloseSession(CloseSessionCommand command, CommandContext context)
+    {
+        if (!TryFindSessionAndRemoveIfExpired(command.SessionId, context, out var session))
+        {
+            return CommandResult.FromStatus(CommandStatus.SessionNotFound);
+        }
+
+        Remove(session);
+        return CommandResult.Ok();
+    }
+
+    /// <summary>
+    /// Returns the session if the request is to be executed. Otherwise returns null, and the result is the stored one
+    /// or a rejection.
+    /// </summary>
+    internal Session? AdmitOrReplayRequest(
+        in SessionRequestId request,
+        ulong digest,
+        CommandContext context,
+        out CommandResult result
+    )
+    {
+        if (!TryFindSessionAndRemoveIfExpired(request.SessionId, context, out var session))
+        {
+            result = CommandResult.FromStatus(CommandStatus.SessionNotFound);
+            return null;
+        }
+
+        var rejection = CheckRequestNumber(session, request);
+        TouchAndDropAcknowledgedResponses(
+            session,
+            context.ClusterTimeMs,
+            rejection == CommandStatus.None ? request.LowestPendingRequestNumber : 0
+        );
+        if (rejection == CommandStatus.None && session.TryFindResponse(request.RequestNumber, out var stored))
+        {
+            result = stored.ReadResultIfDigestMatches(digest, resultCodec);
+            if (result is { Status: not CommandStatus.RequestNumberReused, Replay: ReplaySource.None })
+            {
+                result = result with { Replay = ReplaySource.Session };
+            }
+
+            return null;
+        }
+
+        // The size of the response is not known before the command runs, so it can exceed the quota by one record.
+        if (
+            rejection == CommandStatus.None
+            && quotas.CheckQuota(
+                QuotaResource.Responses,
+                context.User,
+                MemoryFootprint.ForStoredResponse(recordLength: 0)
+            )
+                is { } quotaRejection
+        )
+        {
+            result = quotaRejection;
+            return null;
+        }
+
+        result = CommandResult.FromStatus(rejection);
+        return rejection == CommandStatus.None ? session : null;
+    }
+
+    /// <summary>Stores the result of an executed request, unless the command has closed the session.</summary>
+    internal void StoreResult(Session session, ulong number, ulong digest, in CommandResult result)
+    {
+        if (session.LruNode is not null)
+        {
+            StoreResponse(session, StoredResponse.Create(_scratch, resultCodec, number, digest, result));
+        }
+    }
+
+    public CommandStatus PrecheckRequest(in SessionRequestId request)
+    {
+        if (request.IsOutsideWindow)
+        {
+            return CommandStatus.SessionWindowExceeded;
+        }
+
+        return _byId.TryGetValue(request.SessionId, out var session)
+            ? CheckRequestNumber(session, request)
+            : CommandStatus.None;
+    }
+
+    /// <summary>Finds a stored response of a session that has not expired and belongs to the context's user.</summary>
+    internal bool TryFindResponse(ulong id, ulong number, CommandContext context, out StoredResponse response)
+    {
+        response = default;
+        return _byId.TryGetValue(id, out var session)
+            && session.Row.OwnerUserId == context.OwnerUserId
+            && !HasIdleTimeoutExpired(session, context.ClusterTimeMs)
+            && session.TryFindResponse(number, out response);
+    }
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)
+    {
+        var rows = new SessionsSnapshotPart.SessionSnapshotEntry[_byId.Count];
+        var responses = new StoredResponse[StoredResponseCount];
+        int rowIndex = 0,
+            responseIndex = 0;
+        foreach (var session in _byLastUse)
+        {
+            rows[rowIndex++] = new SessionsSnapshotPart.SessionSnapshotEntry(session.Row, session.ResponseCount);
+            session.CopyResponses(responses.AsSpan(responseIndex));
+            responseIndex += session.ResponseCount;
+        }
+
+        parts.Add(new SessionsSnapshotPart(rows, responses));
+    }
+
+    /// <summary>Sessions and responses alternate. Loading them checks their order.</summary>
+    public override bool CanRecordFollow(byte previousKind, byte kind) => true;
+
+    public override bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
+    {
+        switch ((SessionRecordKind)kind)
+        {
+            case SessionRecordKind.Session:
+                return SessionRow.Read(ref fields) is var session
+                    && !fields.HasFailed
+                    && TryLoadSession(session, context);
+            case SessionRecordKind.StoredResponse:
+                fields.ReadBytes(fields.RemainingBytes);
+                return TryLoadResponse(record);
+            default:
+                return false;
+        }
+    }
+
+    /// <summary>Loads a session. Returns false if it is invalid, or not in the order of last use.</summary>
+    private bool TryLoadSession(in SessionRow row, CommandContext context)
+    {
+        var isValid =
+            _byId.Count < limits.MaxSessions
+            && row.Id <= context.LogPosition
+            && row.LastUsedAtMs <= context.ClusterTimeMs
+            && (_byLastUse.Last is not { } newest || newest.Value.Row.LastUsedAtMs <= row.LastUsedAtMs)
+            && !_byId.ContainsKey(row.Id);
+        if (isValid)
+        {
+            Add(row);
+        }
+
+        return isValid;
+    }
+
+    /// <summary>
+    /// Loads a response of the session that was loaded last. Returns false if it is outside the window or out of order.
+    /// </summary>
+    private bool TryLoadResponse(ReadOnlySpan<byte> bytes)
+    {
+        if (
+            _byLastUse.Last?.Value is not { } session
+            || StoredResponseCount >= limits.MaxStoredResponses
+            || !StoredResponse.TryRead(bytes, resultCodec, out var response)
+            || response.RequestNumber < session.Row.LowestPendingRequestNumber
+            || response.RequestNumber - session.Row.LowestPendingRequestNumber >= SessionRequestId.RequestWindowSize
+            || (session.ResponseCount > 0 && session.HighestStoredRequestNumber >= response.RequestNumber)
+        )
+        {
+            return false;
+        }
+
+        StoreResponse(session, response);
+        return true;
+    }
+
+    private void StoreResponse(Session session, StoredResponse response)
+    {
+        contentHash.Add(session.AddResponse(response));
+        quotas.AddUsage(
+            QuotaResource.Responses,
+            session.Row.OwnerUserId,
+            MemoryFootprint.ForStoredResponse(response.Bytes.Length)
+        );
+    }
+
+    /// <summary>Ends the sessions of one user.</summary>
+    internal void CloseAllOwnedBy(ulong owner) =>
+        _byLastUse.Where(session => session.Row.OwnerUserId == owner).ToList().ForEach(Remove);
+
+    private static bool HasIdleTimeoutExpired(Session session, long timeMs) =>
+        timeMs - session.Row.LastUsedAtMs > IdleTimeoutMs;
+
+    private static CommandStatus CheckRequestNumber(Session session, in SessionRequestId request)
+    {
+        if (request.RequestNumber < session.Row.LowestPendingRequestNumber)
+        {
+            return CommandStatus.ResponseDiscarded;
+        }
+
+        return request.IsOutsideWindow ? CommandStatus.SessionWindowExceeded : CommandStatus.None;
+    }
+
+    /// <summary>Finds a session of the command's user. A session that has been idle too long ends now.</summary>
+    private bool TryFindSessionAndRemoveIfExpired(
+        ulong id,
+        CommandContext context,
+        [NotNullWhen(true)] out Session? session
+    )
+    {
+        if (!_byId.TryGetValue(id, out session) || session.Row.OwnerUserId != context.OwnerUserId)
+        {
+            return false;
+        }
+
+        if (!HasIdleTimeoutExpired(session, context.ClusterTimeMs))
+        {
+            return true;
+        }
+
+        Remove(session);
+        session = null;
+        return false;
+    }
+
+    /// <summary>Marks the session as used now, and discards the responses that the client has acknowledged.</summary>
+    private void TouchAndDropAcknowledgedResponses(Session session, long timeMs, ulong lowestPendingNumber)
+    {
+        var row = session.Row with
+        {
+            LastUsedAtMs = timeMs,
+            LowestPendingRequestNumber = Math.Max(session.Row.LowestPendingRequestNumber, lowestPendingNumber),
+        };
+        contentHash.ReplaceRecordAndUpdateHash(ref session.Row, row);
+        var (dropped, hashSum) = session.RemoveResponsesBelow(row.LowestPendingRequestNumber);
+        contentHash.Remove(hashSum);
+        quotas.SubtractUsage(QuotaResource.Responses, row.OwnerUserId, dropped);
+        if (session.LruNode is { Next: not null } node)
+        {
+            _byLastUse.Remove(node);
+            _byLastUse.AddLast(node);
+        }
+    }
+
+    private void Add(in SessionRow row)
+    {
+        var session = new Session(row);
+        _byId.Add(row.Id, session);
+        session.LruNode = _byLastUse.AddLast(session);
+        contentHash.Add(row);
+        quotas.AddUsage(QuotaResource.Sessions, row.OwnerUserId, MemoryFootprint.PerSession);
+    }
+
+    private void Remove(Session session)
+    {
+        contentHash.Remove(session.Row);
+        contentHash.Remove(session.ResponsesHashSum);
+        quotas.SubtractUsage(QuotaResource.Responses, session.Row.OwnerUserId, session.ResponseQuotaUsage);
+        quotas.SubtractUsage(QuotaResource.Sessions, session.Row.OwnerUserId, MemoryFootprint.PerSession);
+        _byId.Remove(session.Row.Id);
+        _byLastUse.Remove(session.LruNode!);
+        session.LruNode = null;
+    }
+}

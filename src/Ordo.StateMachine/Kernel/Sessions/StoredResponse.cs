@@ -1,0 +1,65 @@
+using System;
+using System.Buffers.Binary;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The stored result of one request. It is kept as the bytes that are hashed, which snapshots share.</summary>
+internal readonly struct StoredResponse
+{
+    private const int RequestNumberByteOffset = 1;
+    private const int RequestDigestByteOffset = RequestNumberByteOffset + sizeof(ulong);
+    private const int ResultByteOffset = RequestDigestByteOffset + sizeof(ulong);
+
+    private StoredResponse(byte[] bytes) => Bytes = bytes;
+
+    public byte[] Bytes { get; }
+
+    public ulong RequestNumber => BinaryPrimitives.ReadUInt64LittleEndian(Bytes.AsSpan(RequestNumberByteOffset));
+
+    /// <summary>The digest of the request, which detects a different request with the same number.</summary>
+    public ulong RequestDigest => BinaryPrimitives.ReadUInt64LittleEndian(Bytes.AsSpan(RequestDigestByteOffset));
+
+    /// <summary>Computes the digest of a request from the body of its encoded command.</summary>
+    public static ulong ComputeRequestDigest(ReadOnlySpan<byte> body) => Hash64.Compute(body);
+
+    public CommandResult ReadResult(ResultCodec codec)
+    {
+        var reader = new ByteReader(Bytes.AsSpan(ResultByteOffset));
+        return codec.Read(ref reader);
+    }
+
+    /// <summary>Returns the stored result if the digest is that of the same request, and otherwise a rejection.</summary>
+    public CommandResult ReadResultIfDigestMatches(ulong digest, ResultCodec codec) =>
+        digest == RequestDigest ? ReadResult(codec) : CommandResult.FromStatus(CommandStatus.RequestNumberReused);
+
+    public static StoredResponse Create(
+        ByteWriter scratch,
+        ResultCodec codec,
+        ulong number,
+        ulong digest,
+        in CommandResult result
+    )
+    {
+        scratch.Clear();
+        scratch.WriteByte((byte)SessionRecordKind.StoredResponse);
+        scratch.WriteUInt64(number);
+        scratch.WriteUInt64(digest);
+        codec.Write(scratch, result);
+        return new StoredResponse(scratch.ToArray());
+    }
+
+    public static bool TryRead(ReadOnlySpan<byte> bytes, ResultCodec codec, out StoredResponse response)
+    {
+        response = default;
+        if (bytes.Length < ResultByteOffset)
+        {
+            return false;
+        }
+
+        var reader = new ByteReader(bytes[ResultByteOffset..]);
+        codec.Read(ref reader);
+        response = new StoredResponse(bytes.ToArray());
+        return reader.IsFullyConsumed;
+    }
+}

@@ -1,0 +1,31 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>
+/// One record of the state, which is the unit of the content hash and of snapshots. Equal records have equal bytes.
+/// </summary>
+internal interface IStateRecord
+{
+    /// <summary>Writes one byte for the kind of the record within its module, and then the fields.</summary>
+    void WriteTo(ByteWriter writer);
+}
+
+/// <summary>Records that a module has captured for a snapshot. They are written on another thread.</summary>
+internal interface ISnapshotPart
+{
+    void WriteTo(StateSnapshotWriter writer);
+}
+
+/// <summary>A part that consists of copied rows, in the order in which they are written.</summary>
+internal sealed class RowsSnapshotPart<TRow>(TRow[] rows) : ISnapshotPart
+    where TRow : struct, IStateRecord
+{
+    public void WriteTo(StateSnapshotWriter writer)
+    {
+        foreach (var row in rows)
+        {
+            writer.WriteRecord(row);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using System;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Sums the hashes of the records of a snapshot, and passes their bytes to a sink in chunks.</summary>
+/// <param name="sink">Receives the chunks. Null if only the hash is needed.</param>
+internal sealed class StateSnapshotWriter(Action<ReadOnlySpan<byte>>? sink)
+{
+    private readonly ByteWriter _chunkBuffer = new(StateSnapshot.TargetChunkSizeBytes + 1024);
+    private readonly ByteWriter _recordBuffer = new();
+
+    /// <summary>The header of the current section, until its first record is written.</summary>
+    private readonly ByteWriter _pendingSectionHeader = new();
+
+    private ulong _recordCount;
+
+    public ulong RecordHashSum { get; private set; }
+
+    /// <summary>Writes one byte outside of any record.</summary>
+    public void WriteRawByte(byte value) => _chunkBuffer.WriteByte(value);
+
+    /// <summary>Starts a section. It is left out if it gets no record. Its header is not hashed.</summary>
+    public void BeginSection(string name, byte version)
+    {
+        _pendingSectionHeader.Clear();
+        _pendingSectionHeader.WriteByte(StateSnapshot.SectionHeaderKind);
+        _pendingSectionHeader.WriteString(name);
+        _pendingSectionHeader.WriteByte(version);
+    }
+
+    public void WriteRecord<TRecord>(in TRecord record)
+        where TRecord : struct, IStateRecord
+    {
+        _recordBuffer.Clear();
+        record.WriteTo(_recordBuffer);
+        WriteRecord(_recordBuffer.WrittenSpan, seed: 0);
+    }
+
+    /// <summary>Writes a record that is kept as bytes.</summary>
+    /// <param name="seed">The seed with which the module has added the record to the content hash.</param>
+    public void WriteRecord(ReadOnlySpan<byte> bytes, ulong seed)
+    {
+        if (_pendingSectionHeader.Length > 0)
+        {
+            WriteLengthPrefixedRecord(_pendingSectionHeader.WrittenSpan);
+            _pendingSectionHeader.Clear();
+        }
+
+        RecordHashSum += IncrementalStateHash.ComputeRecordHash(bytes, seed);
+        WriteLengthPrefixedRecord(bytes);
+    }
+
+    /// <summary>Writes the end record, which is not hashed, and passes on the last chunk.</summary>
+    public void WriteEndRecordAndFlush()
+    {
+        _recordBuffer.Clear();
+        _recordBuffer.WriteByte(StateSnapshot.EndKind);
+        _recordBuffer.WriteUInt64(_recordCount);
+        _recordBuffer.WriteUInt64(RecordHashSum);
+        WriteLengthPrefixedRecord(_recordBuffer.WrittenSpan);
+        Flush();
+    }
+
+    private void WriteLengthPrefixedRecord(ReadOnlySpan<byte> bytes)
+    {
+        _recordCount++;
+        if (sink is null)
+        {
+            return;
+        }
+
+        _chunkBuffer.WriteLengthPrefixedBytes(bytes);
+        if (_chunkBuffer.Length >= StateSnapshot.TargetChunkSizeBytes)
+        {
+            Flush();
+        }
+    }
+
+    private void Flush()
+    {
+        sink?.Invoke(_chunkBuffer.WrittenSpan);
+        _chunkBuffer.Clear();
+    }
+}

@@ -1,0 +1,28 @@
+namespace Ordo.StateMachine;
+
+/// <summary>A change of the state. Modules define their own events, and emit them while a command is applied.</summary>
+/// <remarks>
+/// Applying a command yields the same events in the same order on every member. Events are not stored, and a command
+/// that only replays a stored result yields none of its own.
+/// </remarks>
+public abstract record StateEvent
+{
+    private protected StateEvent() { }
+
+    /// <summary>The position of the command that made the change. One command can yield several events.</summary>
+    public ulong Position { get; internal set; }
+
+    /// <summary>The name under which reads wait for this change, or null if no read waits for it.</summary>
+    public virtual string? WaitKey => null;
+}
+
+/// <summary>The member has replaced its state with a snapshot of another member.</summary>
+/// <remarks>
+/// The commands that the snapshot covers yield no events on this member, so anything may have changed. A listener must
+/// read the state again.
+/// </remarks>
+public sealed record SnapshotInstalled : StateEvent
+{
+    /// <param name="position">The position of the snapshot.</param>
+    public SnapshotInstalled(ulong position) => Position = position;
+}

@@ -1,0 +1,33 @@
+namespace Ordo.StateMachine;
+
+/// <summary>Read-only access to the registers.</summary>
+public interface IRegistersView
+{
+    /// <summary>The number of entries in all registers, not counting archived ones.</summary>
+    int RetainedNumberCount { get; }
+
+    /// <summary>Describes the register of a sequence. Returns null if it has none.</summary>
+    RegisterDescription? DescribeRegister(string name);
+
+    /// <summary>Reads one page of the numbers that match a query, as they were when the first page was read.</summary>
+    /// <param name="cursor">The cursor of the previous page, or the default for the first page.</param>
+    /// <param name="position">The current position of the state.</param>
+    /// <param name="limit">How many numbers to examine. A page can therefore be empty without being the last.</param>
+    /// <returns>The page, or the status that explains why there is none.</returns>
+    (CommandStatus Status, RegisterPage? Page) ReadPage(
+        string name,
+        RegisterQuery query,
+        RegisterCursor cursor,
+        ulong position,
+        int limit
+    );
+}
+
+/// <summary>Adds the registers to <see cref="IStateView"/>.</summary>
+public static class RegistersViewExtensions
+{
+    extension(IStateView state)
+    {
+        public IRegistersView Registers => state.GetView<IRegistersView>();
+    }
+}

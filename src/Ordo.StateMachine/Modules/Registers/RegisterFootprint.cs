@@ -1,0 +1,17 @@
+namespace Ordo.StateMachine;
+
+/// <summary>Estimates how much memory the records of registers use. See <see cref="MemoryFootprint"/>.</summary>
+internal static class RegisterFootprint
+{
+    public static QuotaUsage ForRegister(int nameLength) => new(0, 1024 + (2 * nameLength));
+
+    public static QuotaUsage ForNumberFormat(int nameLength, int formatLength) =>
+        new(0, 512 + (2 * nameLength) + (8 * formatLength));
+
+    public static QuotaUsage ForRegisterPeriod(int nameLength) => new(0, 640 + (2 * nameLength));
+
+    public static QuotaUsage ForIssuedNumbers(long count, int keyLength) => new(count, count * (32 + keyLength));
+
+    public static QuotaUsage ForVoidedNumber(int nameLength, int reasonLength) =>
+        new(0, 160 + (2 * (nameLength + reasonLength)));
+}

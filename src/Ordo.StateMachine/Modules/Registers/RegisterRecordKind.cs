@@ -1,0 +1,11 @@
+namespace Ordo.StateMachine;
+
+/// <summary>The kinds of records in the snapshot section of the registers, in their order.</summary>
+internal enum RegisterRecordKind : byte
+{
+    Register = 1,
+    NumberFormat = 2,
+    RegisterPeriod = 3,
+    IssuedNumber = 4,
+    VoidedNumber = 5,
+}

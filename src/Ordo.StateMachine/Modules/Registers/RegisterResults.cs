@@ -1,0 +1,67 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a period of a register.</summary>
+/// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
+/// <param name="LastId">The last number of the period according to the backup.</param>
+public sealed record FencedPeriod(long BackupTimeMs, long LastId, NumberTemplate Template) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 32, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarInt64(BackupTimeMs);
+        writer.WriteVarInt64(LastId);
+        Template.WriteTo(writer);
+    }
+
+    private static FencedPeriod Read(ref ByteReader reader) =>
+        new(reader.ReadVarInt64(), reader.ReadVarInt64(), NumberTemplate.Read(ref reader));
+}
+
+/// <summary>The payload of <see cref="CommandStatus.PeriodClosed"/>.</summary>
+/// <param name="ClosedAtMs">When the period was closed, in Unix milliseconds.</param>
+public sealed record ClosedPeriod(long ClosedAtMs) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 33, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(ClosedAtMs);
+
+    private static ClosedPeriod Read(ref ByteReader reader) => new(reader.ReadVarInt64());
+}
+
+/// <summary>The number that a <see cref="VoidNumberCommand"/> has voided, or has found to be void.</summary>
+/// <param name="VoidedAtMs">When the number was voided, in Unix milliseconds.</param>
+public sealed record VoidedNumber(long Id, long VoidedAtMs, NumberTemplate Template) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 34, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarInt64(Id);
+        writer.WriteVarInt64(VoidedAtMs);
+        Template.WriteTo(writer);
+    }
+
+    private static VoidedNumber Read(ref ByteReader reader) =>
+        new(reader.ReadVarInt64(), reader.ReadVarInt64(), NumberTemplate.Read(ref reader));
+}
+
+/// <summary>How many numbers an <see cref="ArchiveNumbersCommand"/> has removed.</summary>
+public sealed record ArchivedNumbers(int Count) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 35, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarUInt64((ulong)Count);
+
+    private static ArchivedNumbers Read(ref ByteReader reader) => new(reader.ReadBoundedVarInt32(int.MaxValue));
+}

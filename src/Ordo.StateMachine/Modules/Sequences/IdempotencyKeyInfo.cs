@@ -1,0 +1,14 @@
+namespace Ordo.StateMachine;
+
+/// <summary>The IDs that an idempotency key has received.</summary>
+/// <param name="ExpiresAtMs">The cluster time at which the key expires, in Unix milliseconds.</param>
+/// <param name="NumberTemplate">How the numbers of a register are formatted. Null for plain IDs.</param>
+/// <param name="IsVoided">Whether one of the numbers has been voided.</param>
+public readonly record struct IdempotencyKeyInfo(
+    long FirstId,
+    long LastId,
+    long SequenceStep,
+    long ExpiresAtMs,
+    NumberTemplate? NumberTemplate = null,
+    bool IsVoided = false
+);

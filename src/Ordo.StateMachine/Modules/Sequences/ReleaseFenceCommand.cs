@@ -1,0 +1,113 @@
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Lifts fences in a restored cluster. Repeating a release has no further effect.</summary>
+/// <remarks>
+/// A release that has only a name states that nothing was issued after the latest backup. Neither that statement nor
+/// <see cref="SkipIdCount"/> lifts a fence that is <see cref="RestoreFenceState.Inherited"/>.
+/// </remarks>
+/// <param name="SequenceName">The sequence, or an empty string for everything that the latest restore fenced.</param>
+/// <param name="LastUsedId">
+/// The last ID in use, or 0. The sequence continues above it, and is created if the backup does not know it.
+/// </param>
+/// <param name="SkipIdCount">
+/// The number of IDs to skip, or 0. It does not release registers, or sequences that the backup does not know.
+/// </param>
+public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 0, long SkipIdCount = 0) : Command
+{
+    private const int MaxLastUsedNumberCount = 1000;
+
+    /// <summary>
+    /// The last number in use, as it is printed, of each period of a register that is to be released.
+    /// </summary>
+    public IReadOnlyList<string> LastUsedNumbers { get; init; } = [];
+
+    /// <summary>
+    /// Releases only what the backup does not know: new sequence names if <see cref="SequenceName"/> is empty, and otherwise
+    /// new periods of that register. Everything that the backup knows stays fenced.
+    /// </summary>
+    public bool AllowNewNamesOrPeriods { get; init; }
+
+    /// <summary>
+    /// States that the sequence has never issued a number, in this cluster or in any that it was restored from.
+    /// </summary>
+    public bool IsSequenceNeverUsed { get; init; }
+
+    public override string TargetName => SequenceName;
+
+    internal static CommandDefinition<ReleaseFenceCommand> Definition { get; } = new(kind: 5, Permission.Admin, Read);
+
+    public override string? Validate() =>
+        (SequenceName.Length == 0 ? null : ResourceNameRules.Validate(SequenceName))
+        ?? (
+            AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
+                ? "allowNew cannot be combined with above or advance. Send separate requests."
+                : null
+        )
+        ?? (
+            IsSequenceNeverUsed
+            && (
+                SequenceName.Length == 0
+                || AllowNewNamesOrPeriods
+                || LastUsedId != 0
+                || SkipIdCount != 0
+                || LastUsedNumbers.Count > 0
+            )
+                ? "neverUsed applies to one sequence, and cannot be combined with other fields."
+                : null
+        )
+        ?? (LastUsedId < 0 || SkipIdCount < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
+        ?? (
+            LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
+                ? "An id is for one sequence, and without a number of ids to leave out."
+                : null
+        )
+        ?? (
+            LastUsedNumbers.Count > 0
+            && (
+                LastUsedId > 0
+                || SkipIdCount > 0
+                || SequenceName.Length == 0
+                || LastUsedNumbers.Count > MaxLastUsedNumberCount
+                || LastUsedNumbers.Any(static number =>
+                    number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
+                )
+            )
+                ? $"Printed numbers are for one sequence, at most {MaxLastUsedNumberCount} of them, and without anything else."
+                : null
+        );
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)LastUsedId);
+        writer.WriteVarUInt64((ulong)SkipIdCount);
+        writer.WriteBool(AllowNewNamesOrPeriods);
+        writer.WriteBool(IsSequenceNeverUsed);
+        writer.WriteVarUInt64((ulong)LastUsedNumbers.Count);
+        foreach (var number in LastUsedNumbers)
+        {
+            writer.WriteString(number);
+        }
+    }
+
+    private static ReleaseFenceCommand Read(string name, ref ByteReader reader)
+    {
+        var command = new ReleaseFenceCommand(name, (long)reader.ReadVarUInt64(), (long)reader.ReadVarUInt64())
+        {
+            AllowNewNamesOrPeriods = reader.ReadBool(),
+            IsSequenceNeverUsed = reader.ReadBool(),
+        };
+        var numbers = new string[reader.ReadBoundedVarInt32(MaxLastUsedNumberCount)];
+        for (var index = 0; index < numbers.Length; index++)
+        {
+            numbers[index] = reader.ReadString();
+        }
+
+        return numbers.Length == 0 ? command : command with { LastUsedNumbers = numbers };
+    }
+}

@@ -1,0 +1,49 @@
+using System;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The fingerprint of a request for IDs or numbers, which is stored with its idempotency key.</summary>
+/// <remarks>It contains the arguments themselves, because they are shorter than a hash.</remarks>
+internal readonly record struct RequestFingerprint(ulong PackedValue)
+{
+    public RequestFingerprint(int count, bool createIfMissing)
+        : this(((ulong)count << 1) | (createIfMissing ? 1UL : 0UL)) { }
+
+    private const int IdCountBits = 20;
+    private const int DateShift = 1 + IdCountBits;
+    private const int VoidedShift = DateShift + 20;
+    private const ulong IdCountOrDateMask = (1 << IdCountBits) - 1;
+
+    /// <summary>
+    /// Describes a request for numbers of a register. The date is the one that the numbers got. It is not compared, so
+    /// a retry may have another date.
+    /// </summary>
+    public RequestFingerprint(int count, DateOnly date)
+        : this(((ulong)count << 1) | ((ulong)date.DayNumber << DateShift)) { }
+
+    public int IdCount => (int)((PackedValue >> 1) & IdCountOrDateMask);
+
+    public DateOnly DocumentDate => DateOnly.FromDayNumber((int)((PackedValue >> DateShift) & IdCountOrDateMask));
+
+    /// <summary>Whether one of the numbers has been voided, so that a retry must not receive them.</summary>
+    public bool IsVoided => PackedValue >> VoidedShift == 1;
+
+    public RequestFingerprint WithVoidedFlag => new(PackedValue | (1UL << VoidedShift));
+
+    public bool IsValid =>
+        IdCount is >= 1 and <= SequenceRules.MaxIdsPerCommand
+        && PackedValue >> VoidedShift <= 1
+        && (int)((PackedValue >> DateShift) & IdCountOrDateMask) <= PeriodRule.MaxDocumentDate.DayNumber;
+}
+
+internal static class SequenceIdempotencyRecords
+{
+    /// <summary>Reads the record of an idempotency key that belongs to a sequence.</summary>
+    public static (RequestFingerprint Request, long First, long ExpiresAtMs) ReadSequenceFields(
+        this IdempotencyRecord record
+    )
+    {
+        var (fingerprint, first, expiresAtMs) = record.ReadFields();
+        return (new RequestFingerprint(fingerprint), first, expiresAtMs);
+    }
+}

@@ -1,0 +1,109 @@
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The IDs or document numbers that a request received.</summary>
+/// <param name="KeyExpiresAtMs">When the idempotency key expires, in Unix milliseconds, or 0 without one.</param>
+/// <param name="Template">How the numbers of a register are formatted. Null for plain IDs.</param>
+public sealed record IssuedIds(
+    long FirstId,
+    long LastId,
+    long Step = 1,
+    long KeyExpiresAtMs = 0,
+    NumberTemplate? Template = null
+) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 16, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarInt64(FirstId);
+        writer.WriteVarInt64(LastId);
+        writer.WriteVarInt64(Step);
+        writer.WriteVarInt64(KeyExpiresAtMs);
+        NumberTemplate.WriteOptional(writer, Template);
+    }
+
+    private static IssuedIds Read(ref ByteReader reader) =>
+        new(
+            reader.ReadVarInt64(),
+            reader.ReadVarInt64(),
+            reader.ReadVarInt64(),
+            reader.ReadVarInt64(),
+            NumberTemplate.ReadOptional(ref reader)
+        );
+}
+
+/// <summary>The settings of a sequence after a command has created, declared or changed it.</summary>
+/// <param name="LastId">The last ID that was issued. Before the first one, it is the start minus the step.</param>
+/// <param name="NextIdBeforeRemoval">The next ID of the removed sequence that this one replaces, or 0.</param>
+/// <param name="Template">A sample of the format, if a plain sequence was declared but a register exists.</param>
+public sealed record SequenceSettings(
+    long StartId,
+    long Step,
+    long LastId,
+    long KeyRetentionMs,
+    bool AlreadyExisted,
+    long NextIdBeforeRemoval = 0,
+    NumberTemplate? Template = null
+) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 17, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarInt64(StartId);
+        writer.WriteVarInt64(Step);
+        writer.WriteVarInt64(LastId);
+        writer.WriteVarInt64(KeyRetentionMs);
+        writer.WriteBool(AlreadyExisted);
+        writer.WriteVarInt64(NextIdBeforeRemoval);
+        NumberTemplate.WriteOptional(writer, Template);
+    }
+
+    private static SequenceSettings Read(ref ByteReader reader) =>
+        new(
+            reader.ReadVarInt64(),
+            reader.ReadVarInt64(),
+            reader.ReadVarInt64(),
+            reader.ReadVarInt64(),
+            reader.ReadBool(),
+            reader.ReadVarInt64(),
+            NumberTemplate.ReadOptional(ref reader)
+        );
+}
+
+/// <summary>The payload of <see cref="CommandStatus.SequenceRemoved"/>.</summary>
+/// <param name="NextId">The ID that the sequence would have issued next.</param>
+public sealed record RemovedSequence(long NextId) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 18, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(NextId);
+
+    private static RemovedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64());
+}
+
+/// <summary>The payload of <see cref="CommandStatus.FencedAfterRestore"/> for a name without a register.</summary>
+/// <param name="BackupTimeMs">The cluster time of the backup, in Unix milliseconds.</param>
+/// <param name="NextId">The next ID according to the backup, or 0 if the sequence does not exist.</param>
+public sealed record FencedSequence(long BackupTimeMs, long NextId) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } = new(kind: 19, Read);
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarInt64(BackupTimeMs);
+        writer.WriteVarInt64(NextId);
+    }
+
+    private static FencedSequence Read(ref ByteReader reader) => new(reader.ReadVarInt64(), reader.ReadVarInt64());
+}

@@ -1,0 +1,38 @@
+using System.Collections.Generic;
+
+namespace Ordo.StateMachine;
+
+/// <summary>Read-only access to the topics.</summary>
+public interface ITopicsView
+{
+    int Count { get; }
+
+    /// <summary>The size of all messages and checkpoints.</summary>
+    long TotalSizeBytes { get; }
+
+    TopicDescription? Find(string name);
+
+    /// <summary>Returns the topics whose names follow <paramref name="after"/>, in ordinal order.</summary>
+    IReadOnlyList<TopicDescription> List(string after, int limit);
+
+    /// <summary>
+    /// Ties an offset without a topic ID to the topic that has the name now. A read does this before it waits, so that
+    /// it notices if the topic is replaced in the meantime.
+    /// </summary>
+    TopicCursor BindCursorToTopicId(string name, TopicCursor cursor);
+
+    /// <summary>Reads from a cursor. Returns null if the cursor is exactly at the end of the topic.</summary>
+    TopicPage? ReadPage(string name, TopicCursor cursor, int limit = TopicRules.MaxPageMessages);
+
+    /// <summary>Returns the checkpoint of an offset, or the newest one if the offset is 0. Null if there is none.</summary>
+    TopicCheckpoint? FindCheckpoint(string name, long offset = 0);
+}
+
+/// <summary>Adds the topics to <see cref="IStateView"/>.</summary>
+public static class TopicsViewExtensions
+{
+    extension(IStateView state)
+    {
+        public ITopicsView Topics => state.GetView<ITopicsView>();
+    }
+}

@@ -1,0 +1,14 @@
+namespace Ordo.StateMachine;
+
+/// <summary>Estimates how much memory the records of topics use. See <see cref="MemoryFootprint"/>.</summary>
+internal static class TopicFootprint
+{
+    /// <summary>The object that holds a part of a checkpoint. Its bytes count as <see cref="ForMessages"/>.</summary>
+    public static QuotaUsage PerCheckpointPart => new(0, 48);
+
+    public static QuotaUsage ForTopic(int nameLength) => new(1, 2400 + (4 * nameLength));
+
+    public static QuotaUsage ForConsumer(int nameLength) => new(1, 96 + (2 * nameLength));
+
+    public static QuotaUsage ForMessages(long bytes) => new(0, bytes);
+}

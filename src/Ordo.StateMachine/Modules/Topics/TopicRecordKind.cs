@@ -1,0 +1,13 @@
+namespace Ordo.StateMachine;
+
+/// <summary>The kinds of records in the snapshot section of the topics, in their order.</summary>
+internal enum TopicRecordKind : byte
+{
+    Topic = 1,
+    Message = 2,
+    TopicIdempotencyKey = 3,
+    Consumer = 4,
+    SkippedMessage = 5,
+    CheckpointPart = 6,
+    CheckpointSeal = 7,
+}

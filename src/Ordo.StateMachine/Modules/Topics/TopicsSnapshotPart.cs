@@ -1,0 +1,104 @@
+using System.Collections.Generic;
+using System.Linq;
+using Ordo.Primitives;
+
+namespace Ordo.StateMachine;
+
+/// <summary>The topics at one position, by name. Rows are copies; messages, keys and checkpoints are shared.</summary>
+internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEntry> rows) : ISnapshotPart
+{
+    private readonly ByteWriter _scratch = new();
+
+    /// <summary>Writes each topic, and behind it all that belongs to it.</summary>
+    public void WriteTo(StateSnapshotWriter writer)
+    {
+        foreach (var row in rows)
+        {
+            writer.WriteRecord(row.Topic);
+            row.Messages.WriteTo(writer, row.HashSeed);
+            row.IdempotencyKeys.WriteTo(writer, row.HashSeed);
+            foreach (var (name, consumer) in row.Consumers)
+            {
+                WriteConsumer(_scratch, name, consumer);
+                writer.WriteRecord(_scratch.WrittenSpan, row.HashSeed);
+            }
+
+            foreach (var offset in row.SkippedOffsets)
+            {
+                WriteSkippedOffset(_scratch, offset);
+                writer.WriteRecord(_scratch.WrittenSpan, row.HashSeed);
+            }
+
+            foreach (var (checkpoint, parts) in row.Checkpoints)
+            {
+                WriteCheckpoint(writer, row.HashSeed, checkpoint, parts);
+            }
+        }
+    }
+
+    public static void WriteConsumer(ByteWriter writer, string name, ConsumerState consumer)
+    {
+        writer.Clear();
+        writer.WriteByte((byte)TopicRecordKind.Consumer);
+        writer.WriteString(name);
+        writer.WriteUInt64((ulong)consumer.NextOffset);
+        writer.WriteVarUInt64(consumer.OwnerUserId);
+    }
+
+    public static void WriteSkippedOffset(ByteWriter writer, long offset)
+    {
+        writer.Clear();
+        writer.WriteByte((byte)TopicRecordKind.SkippedMessage);
+        writer.WriteUInt64((ulong)offset);
+    }
+
+    public static void WriteCheckpointSeal(ByteWriter writer, Checkpoint checkpoint)
+    {
+        writer.Clear();
+        writer.WriteByte((byte)TopicRecordKind.CheckpointSeal);
+        writer.WriteUInt64(checkpoint.UploadId);
+        writer.WriteUInt64((ulong)checkpoint.LastCoveredOffset);
+    }
+
+    private void WriteCheckpoint(StateSnapshotWriter writer, ulong seed, Checkpoint checkpoint, byte[][] parts)
+    {
+        foreach (var part in parts)
+        {
+            writer.WriteRecord(part, seed);
+        }
+
+        if (checkpoint.LastCoveredOffset > 0)
+        {
+            WriteCheckpointSeal(_scratch, checkpoint);
+            writer.WriteRecord(_scratch.WrittenSpan, seed);
+        }
+    }
+
+    /// <summary>One topic; the checkpoint that is not sealed comes last.</summary>
+    internal sealed record TopicSnapshotEntry(
+        TopicRow Topic,
+        ulong HashSeed,
+        RecordLog.RecordLogSnapshot Messages,
+        KeyExpiryQueue.KeyQueueSnapshot IdempotencyKeys,
+        KeyValuePair<string, ConsumerState>[] Consumers,
+        long[] SkippedOffsets,
+        (Checkpoint, byte[][])[] Checkpoints
+    )
+    {
+        public static TopicSnapshotEntry FromTopic(Topic topic) =>
+            new(
+                topic.Row,
+                topic.HashSeed,
+                topic.Messages.CaptureSnapshot(),
+                topic.IdempotencyKeys?.CaptureSnapshot() ?? default,
+                [.. topic.Consumers],
+                [.. topic.SkippedOffsets],
+                [
+                    .. topic
+                        .Checkpoints.Append(topic.UploadingCheckpoint)
+                        .OfType<Checkpoint>()
+                        .Select(checkpoint => (checkpoint, checkpoint.PartRecords.ToArray())),
+                ]
+            );
+    }
+}

@@ -1,0 +1,21 @@
+namespace Ordo.StateMachine;
+
+/// <summary>The composition root of the state machine. This is the only place that lists the feature modules.</summary>
+public static class OrdoModules
+{
+    /// <summary>The highest feature level that this build supports. Members announce it in the handshake.</summary>
+    public const int MaxFeatureLevel = FeatureLevel.Initial;
+
+    /// <summary>The modules of the product.</summary>
+    public static ModuleSet Default { get; } = new(MaxFeatureLevel, CreateModules);
+
+    /// <remarks>
+    /// The order is the order of the snapshot sections, so it is part of the snapshot format. Add new modules at the
+    /// end. A module must come after the modules that its records refer to.
+    /// </remarks>
+    private static StateModule[] CreateModules(ModuleServices services)
+    {
+        var sequences = new SequenceTable(services);
+        return [sequences, new RegisterTable(services, sequences), new TopicTable(services)];
+    }
+}

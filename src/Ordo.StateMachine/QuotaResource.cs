@@ -1,0 +1,53 @@
+using System.Diagnostics;
+
+namespace Ordo.StateMachine;
+
+/// <summary>A part of the state that has its own quota, so that exhausting it does not affect the others.</summary>
+/// <remarks>The numbers are part of the encoding of results. Add new resources at the end.</remarks>
+public enum QuotaResource
+{
+    Sequences,
+
+    /// <summary>The idempotency keys of all sequences and topics.</summary>
+    Keys,
+
+    /// <summary>The count is the number of register entries. The bytes include periods, formats and voids.</summary>
+    Registers,
+
+    Sessions,
+
+    /// <summary>The responses that client sessions store for retries.</summary>
+    Responses,
+
+    Topics,
+
+    Consumers,
+
+    /// <summary>The messages and checkpoints of all topics. Only their bytes are counted.</summary>
+    Messages,
+}
+
+/// <summary>Divides the memory of the state among the resources.</summary>
+/// <remarks>The shares must add up to 100 percent, so they are listed here and not in the modules.</remarks>
+internal static class QuotaBudget
+{
+    /// <summary>Returns how much of a resource the whole cluster may use.</summary>
+    public static QuotaUsage GetLimit(QuotaResource resource, Quotas quotas, StateLimits limits)
+    {
+        return resource switch
+        {
+            QuotaResource.Sequences => Share(limits.MaxSequences, percent: 16),
+            QuotaResource.Keys => Share(limits.MaxIdempotencyKeys, percent: 36),
+            QuotaResource.Registers => Share(limits.MaxRetainedRegisterNumbers, percent: 24),
+            QuotaResource.Sessions => Share(limits.MaxSessions, percent: 3),
+            QuotaResource.Responses => Share(limits.MaxStoredResponses, percent: 14),
+            QuotaResource.Topics => Share(limits.MaxTopics, percent: 6),
+            QuotaResource.Consumers => Share(limits.MaxTopics, percent: 1),
+            QuotaResource.Messages => new QuotaUsage(0, quotas.MaxTotalTopicBytes),
+            _ => throw new UnreachableException(),
+        };
+
+        QuotaUsage Share(int recordCount, int percent) =>
+            new(recordCount, quotas.MaxNonTopicStateBytes * percent / 100);
+    }
+}

@@ -1,0 +1,98 @@
+using Ordo.Client;
+using Ordo.Client.Requests;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Testing;
+
+/// <summary>Assigns each pending fault to one call, and applies it to every attempt of that call.</summary>
+/// <remarks>All attempts of a call have the same session and request number, which therefore identify it.</remarks>
+internal sealed class FaultAssignments(OrdoFaults faults)
+{
+    public static readonly InjectedError NoLeader = new(
+        OrdoErrorCode.Unavailable,
+        "The cluster has no leader (a fault injected by the test)."
+    );
+
+    private static readonly InjectedError Busy = new(
+        OrdoErrorCode.Unavailable,
+        "The member is too busy to accept the request (a fault injected by the test)."
+    );
+
+    private static readonly InjectedError Lost = new(
+        OrdoErrorCode.OutcomeUnknown,
+        "The request or its response was lost (a fault injected by the test)."
+    );
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<ulong, SortedList<ulong, Fault>> _faultsBySession = [];
+
+    /// <summary>The faults of calls whose session had expired. The client repeats them in a new session.</summary>
+    private readonly Queue<Fault> _faultsToReassign = new();
+
+    public bool IsLeaderLost => faults.IsLeaderLost;
+
+    /// <summary>Waits while the call is paused. Returns its error if the attempt must not reach the member.</summary>
+    public async Task<InjectedError?> OnRequestAsync(SessionRequest call, CancellationToken cancellationToken)
+    {
+        if (IsLeaderLost)
+        {
+            return NoLeader;
+        }
+
+        var fault = GetOrAssignFault(call);
+        if (fault.PausedCall is { } pausedCall)
+        {
+            await pausedCall.SignalPausedAndWaitForResumeAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
+            return IsLeaderLost ? NoLeader : null;
+        }
+
+        return fault.Kind switch
+        {
+            FaultKind.Unavailable => Busy,
+            FaultKind.RequestDropped => Lost,
+            _ => null,
+        };
+    }
+
+    /// <summary>Returns the error that replaces the member's reply, or null if the client gets the reply.</summary>
+    /// <param name="reasonCode">The wire code of the member's error, or null or empty after a success.</param>
+    public InjectedError? OnReply(ulong sessionId, ulong number, string? reasonCode)
+    {
+        lock (_lock)
+        {
+            var fault = _faultsBySession.GetValueOrDefault(sessionId)?.GetValueOrDefault(number) ?? default;
+            if (fault.Kind != FaultKind.None && reasonCode == ProtocolMapper.SessionNotFoundReasonCode)
+            {
+                _faultsToReassign.Enqueue(fault);
+                return null;
+            }
+
+            return fault.Kind == FaultKind.ResponseDropped ? Lost : null;
+        }
+    }
+
+    private Fault GetOrAssignFault(SessionRequest call)
+    {
+        lock (_lock)
+        {
+            if (!_faultsBySession.TryGetValue(call.SessionId, out var faultsByNumber))
+            {
+                _faultsBySession[call.SessionId] = faultsByNumber = [];
+            }
+
+            // The client never repeats a request below its lowest pending number.
+            while (faultsByNumber.Count > 0 && faultsByNumber.GetKeyAtIndex(0) < call.LowestPending)
+            {
+                faultsByNumber.RemoveAt(0);
+            }
+
+            if (!faultsByNumber.TryGetValue(call.Number, out var fault))
+            {
+                fault = _faultsToReassign.TryDequeue(out var reassigned) ? reassigned : faults.DequeueFault();
+                faultsByNumber.Add(call.Number, fault);
+            }
+
+            return fault;
+        }
+    }
+}

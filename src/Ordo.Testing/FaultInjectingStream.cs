@@ -1,0 +1,125 @@
+using System.Threading.Channels;
+using Grpc.Core;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Testing;
+
+/// <summary>Applies faults to the individual items of a request stream without affecting the others.</summary>
+#pragma warning disable CA1001 // The semaphore has no wait handle, and a paused item can use it after the stream ends.
+internal sealed class FaultInjectingStream : IClientStreamWriter<NextFrame>, IAsyncStreamReader<NextReplyFrame>
+#pragma warning restore CA1001
+{
+    private readonly AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> _inner;
+    private readonly FaultAssignments _faults;
+
+    /// <summary>Merges the member's replies with the injected ones. The client's request window bounds it.</summary>
+    private readonly Channel<NextReplyFrame> _replies = Channel.CreateUnbounded<NextReplyFrame>();
+
+    /// <summary>gRPC allows one write at a time, and a resumed item is written independently of the client.</summary>
+    private readonly SemaphoreSlim _writeLock = new(1);
+
+    /// <summary>The client uses one session for each stream.</summary>
+    private ulong _sessionId;
+
+    public FaultInjectingStream(AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> inner, FaultAssignments faults)
+    {
+        (_inner, _faults) = (inner, faults);
+        _ = ReceiveRepliesAsync();
+    }
+
+    public WriteOptions? WriteOptions { get; set; }
+
+    public NextReplyFrame Current { get; private set; } = new();
+
+    public async Task WriteAsync(NextFrame message)
+    {
+        _sessionId = message.SessionId;
+        var unaffected = new NextFrame { SessionId = message.SessionId, LowestPending = message.LowestPending };
+        foreach (var item in message.Items)
+        {
+            var call = new SessionRequest
+            {
+                SessionId = message.SessionId,
+                Number = item.Number,
+                LowestPending = message.LowestPending,
+            };
+            var fault = _faults.OnRequestAsync(call, CancellationToken.None);
+            if (fault.IsCompleted && await fault.ConfigureAwait(false) is null)
+            {
+                unaffected.Items.Add(item);
+            }
+            else
+            {
+                _ = FailOrSendAfterPauseAsync(call, item.Clone(), fault); // The client reuses its items.
+            }
+        }
+
+        await SendAsync(unaffected).ConfigureAwait(false);
+    }
+
+    public Task CompleteAsync() => _inner.RequestStream.CompleteAsync();
+
+    public async Task<bool> MoveNext(CancellationToken cancellationToken)
+    {
+        if (!await _replies.Reader.WaitToReadAsync(cancellationToken).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        Current = await _replies.Reader.ReadAsync(cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task FailOrSendAfterPauseAsync(SessionRequest call, NextItem item, Task<InjectedError?> fault)
+    {
+        if (await fault.ConfigureAwait(false) is { } error)
+        {
+            _replies.Writer.TryWrite(new NextReplyFrame { Items = { error.ToItemReply(item.Number) } });
+            return;
+        }
+
+        // If the stream broke during the pause, the client has already sent the item again on its next stream.
+        var frame = new NextFrame
+        {
+            SessionId = call.SessionId,
+            LowestPending = call.LowestPending,
+            Items = { item },
+        };
+        await SendAsync(frame).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task SendAsync(NextFrame frame)
+    {
+        await _writeLock.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            await _inner.RequestStream.WriteAsync(frame).ConfigureAwait(false);
+        }
+        finally
+        {
+            _writeLock.Release();
+        }
+    }
+
+    private async Task ReceiveRepliesAsync()
+    {
+        try
+        {
+            while (await _inner.ResponseStream.MoveNext(CancellationToken.None).ConfigureAwait(false))
+            {
+                var items = _inner.ResponseStream.Current.Items.Select(reply =>
+                    _faults.OnReply(_sessionId, reply.Number, reply.Reason)?.ToItemReply(reply.Number) ?? reply
+                );
+                _replies.Writer.TryWrite(new NextReplyFrame { Items = { items } });
+            }
+        }
+        catch (RpcException failure)
+        {
+            _replies.Writer.TryComplete(failure);
+        }
+        finally
+        {
+            _replies.Writer.TryComplete();
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Ordo.Client;
+using Ordo.Client.Connections;
+using Ordo.Server.Embedded;
+
+namespace Ordo.Testing;
+
+/// <summary>Decorates a transport with the <see cref="OrdoFaults"/> of a test.</summary>
+internal sealed class FaultInjectingTransport(IClientTransport inner, OrdoFaults faults) : IClientTransport
+{
+    private readonly FaultAssignments _assignments = new(faults);
+
+    public bool SupportsFailover => inner.SupportsFailover;
+
+    public string? ShutdownReason => inner.ShutdownReason;
+
+    /// <summary>Creates the production client on a transport with faults.</summary>
+    /// <remarks>
+    /// The client retries an error only once, so a call with a fault does not wait for its timeout. Its replicas
+    /// checkpoint early, and stop if their state cannot be saved.
+    /// </remarks>
+    public static OrdoClient CreateClient(InProcessTransport transport, OrdoFaults faults, TimeSpan timeout)
+    {
+        var settings = InProcessTransport.CreateClientSettings(timeout);
+        settings = settings with { RetryPolicy = settings.RetryPolicy with { MaxRetries = 1 } };
+        return new OrdoClient(settings, new FaultInjectingTransport(transport, faults))
+        {
+            Replicas = { IsUnderTest = true },
+        };
+    }
+
+    public ITransportConnection Connect(Uri address) =>
+        new Connection(inner.Connect(address), new FaultInterceptor(_assignments));
+
+    private sealed class Connection(ITransportConnection inner, Interceptor interceptor) : ITransportConnection
+    {
+        public CallInvoker Invoker { get; } = inner.Invoker.Intercept(interceptor);
+
+        public SendTrackingHandler.SendTracker? TrackNextCall() => inner.TrackNextCall();
+
+        public void Dispose() => inner.Dispose();
+    }
+}

@@ -1,0 +1,141 @@
+using Google.Protobuf;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+
+namespace Ordo.Testing;
+
+/// <summary>Applies faults to the gRPC calls of one connection.</summary>
+internal sealed class FaultInterceptor(FaultAssignments faults) : Interceptor
+{
+    // The client reads only the replies and exceptions of a call, and never its headers or final status.
+    private static readonly Task<Metadata> NoHeaders = Task.FromResult(Metadata.Empty);
+    private static readonly Func<Status> NoStatus = () => throw new NotSupportedException();
+    private static readonly Func<Metadata> NoTrailers = () => throw new NotSupportedException();
+
+    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation
+    )
+    {
+        // Replicas save checkpoints in the background, which must not use up a fault that is meant for the test's call.
+        var reply =
+            request is not SaveCheckpointRequest && GetField(request, "session") is SessionRequest call
+                ? CallWithFaultAsync(call, SendAsync, context.Options.CancellationToken)
+                : CallUnlessLeaderIsLostAsync(request, SendAsync);
+        return new(reply, NoHeaders, NoStatus, NoTrailers, disposeAction: static () => { });
+
+        async Task<TResponse> SendAsync()
+        {
+            using var inner = continuation(request, context);
+            return await inner.ResponseAsync.ConfigureAwait(false);
+        }
+    }
+
+    public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation
+    ) =>
+        FailsWithoutLeader(request)
+            ? new(new NoLeaderStream<TResponse>(), NoHeaders, NoStatus, NoTrailers, disposeAction: static () => { })
+            : continuation(request, context);
+
+    public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncDuplexStreamingCallContinuation<TRequest, TResponse> continuation
+    )
+    {
+        var call = continuation(context);
+        if (call is not AsyncDuplexStreamingCall<NextFrame, NextReplyFrame> inner)
+        {
+            return call;
+        }
+
+        object stream = new FaultInjectingStream(inner, faults);
+        return new(
+            (IClientStreamWriter<TRequest>)stream,
+            (IAsyncStreamReader<TResponse>)stream,
+            NoHeaders,
+            NoStatus,
+            NoTrailers,
+            inner.Dispose
+        );
+    }
+
+    private static object? GetField(object request, string name) =>
+        request is IMessage message ? message.Descriptor.FindFieldByName(name)?.Accessor.GetValue(message) : null;
+
+    private bool FailsWithoutLeader(object request) =>
+        faults.IsLeaderLost
+        && request is not DescribeRequest
+        && GetField(request, "level") is not Protocol.V1.ReadLevel.Local;
+
+    private async Task<TResponse> CallUnlessLeaderIsLostAsync<TResponse>(object request, Func<Task<TResponse>> send)
+    {
+        if (FailsWithoutLeader(request))
+        {
+            throw FaultAssignments.NoLeader.ToRpcException();
+        }
+
+        var reply = await send().ConfigureAwait(false);
+        if (faults.IsLeaderLost && reply is DescribeReply cluster)
+        {
+            cluster.Leader = 0;
+            (cluster.Backend.Healthy, cluster.Backend.Detail) = (false, "No leader is known.");
+            foreach (var member in cluster.Members)
+            {
+                member.Role = "candidate";
+            }
+        }
+
+        return reply;
+    }
+
+    private async Task<TResponse> CallWithFaultAsync<TResponse>(
+        SessionRequest call,
+        Func<Task<TResponse>> send,
+        CancellationToken cancellationToken
+    )
+    {
+        if (await WaitForRequestFaultAsync(call, cancellationToken).ConfigureAwait(false) is { } requestError)
+        {
+            throw requestError.ToRpcException();
+        }
+
+        var reply = send();
+        await ((Task)reply).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var reasonCode = (reply.Exception?.InnerException as RpcException)?.Trailers.GetValue(ErrorTable.CodeTrailer);
+
+        // A failure without a code comes from a broken connection. The client must see it in order to reconnect.
+        var hasReply = reply.IsCompletedSuccessfully || reasonCode is not null;
+        if (hasReply && faults.OnReply(call.SessionId, call.Number, reasonCode) is { } replyError)
+        {
+            throw replyError.ToRpcException();
+        }
+
+        return await reply.ConfigureAwait(false);
+    }
+
+    private async Task<InjectedError?> WaitForRequestFaultAsync(SessionRequest call, CancellationToken cancellation)
+    {
+        try
+        {
+            return await faults.OnRequestAsync(call, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException canceled)
+        {
+            throw new RpcException(new Status(StatusCode.Cancelled, "Call canceled by the client.", canceled));
+        }
+    }
+
+    private sealed class NoLeaderStream<T> : IAsyncStreamReader<T>
+    {
+        public T Current => throw new InvalidOperationException("The stream has no replies.");
+
+        public Task<bool> MoveNext(CancellationToken cancellationToken) =>
+            Task.FromException<bool>(FaultAssignments.NoLeader.ToRpcException());
+    }
+}

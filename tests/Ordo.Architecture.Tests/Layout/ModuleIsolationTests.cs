@@ -1,0 +1,60 @@
+using System.Text.RegularExpressions;
+using Ordo.Architecture.Tests.Purity;
+
+namespace Ordo.Architecture.Tests.Layout;
+
+/// <summary>The kernel of the state machine and the member know no feature module.</summary>
+public sealed partial class ModuleIsolationTests
+{
+    private static readonly Type[] StateMachineTypes = ProjectAssembly.Load("Ordo.StateMachine").GetTypes();
+
+    /// <summary>The top-level types that are declared in the folder of the feature modules.</summary>
+    private static readonly HashSet<string> FeatureTypeNames =
+    [
+        .. Directory
+            .EnumerateFiles(
+                Path.Combine(Repository.Root, "src/Ordo.StateMachine/Modules"),
+                "*.cs",
+                SearchOption.AllDirectories
+            )
+            .SelectMany(file => TypeDeclaration().Matches(File.ReadAllText(file)))
+            .Select(match => $"Ordo.StateMachine.{match.Groups["name"]}"),
+    ];
+
+    [Fact]
+    public void Only_the_composition_root_knows_the_feature_modules() =>
+        Assert.Equal(["OrdoModules"], FindUsersOfFeatures(StateMachineTypes.Where(type => !IsFeatureType(type))));
+
+    [Fact]
+    public void Member_knows_no_feature_module() =>
+        Assert.Empty(FindUsersOfFeatures(ProjectAssembly.Load("Ordo.Replication").GetTypes()));
+
+    [Fact]
+    public void Event_loop_and_waiting_reads_know_no_feature_module() =>
+        Assert.Equal(
+            ["CommandLatencyRecorder", "FeatureMetrics"], // They give the features their names in metrics and traces.
+            FindUsersOfFeatures(
+                ProjectAssembly.Load("Ordo.Server").GetTypes().Where(type => type.Namespace == "Ordo.Server.Runtime")
+            )
+        );
+
+    private static List<string> FindUsersOfFeatures(IEnumerable<Type> candidates) =>
+        [
+            .. candidates
+                .Where(type => ILReferenceScanner.Scan([type]).ReferencedTypes.Any(IsFeatureType))
+                .Select(type => GetOutermostType(type).Name)
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+        ];
+
+    private static bool IsFeatureType(Type type)
+    {
+        var outermost = GetOutermostType(type);
+        return FeatureTypeNames.Contains($"{outermost.Namespace}.{outermost.Name.Split('`')[0]}");
+    }
+
+    private static Type GetOutermostType(Type type) => type.DeclaringType is { } outer ? GetOutermostType(outer) : type;
+
+    [GeneratedRegex(@"^(?:public|internal)(?: [a-z]+)+ (?<name>[A-Z]\w*)", RegexOptions.Multiline)]
+    private static partial Regex TypeDeclaration();
+}

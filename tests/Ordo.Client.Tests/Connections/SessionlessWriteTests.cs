@@ -1,0 +1,94 @@
+using System.Collections.Concurrent;
+using Grpc.Core;
+using Ordo.Client.Tests.Fakes;
+
+namespace Ordo.Client.Tests.Connections;
+
+/// <summary>Which writes a client without sessions sends again, and what it reports about their outcome.</summary>
+public sealed class SessionlessWriteTests
+{
+    private static readonly RpcException Unavailable = FakeCluster.CreateRpcException(
+        StatusCode.Unavailable,
+        "unavailable"
+    );
+    private static readonly RpcException Unknown = FakeCluster.CreateRpcException(
+        StatusCode.DeadlineExceeded,
+        "outcome-unknown"
+    );
+    private static readonly RpcException Rejected = FakeCluster.CreateRpcException(
+        StatusCode.PermissionDenied,
+        "forbidden"
+    );
+    private static readonly RpcException TransportFailure = new(new Status(StatusCode.Internal, "Broken."));
+
+    private readonly ConcurrentQueue<string> _writes = new();
+
+    [Fact]
+    public async Task Request_with_an_idempotency_key_is_retried_after_an_unknown_outcome()
+    {
+        await using var harness = await StartAsync(Unknown, TransportFailure, Unavailable);
+        Assert.Equal(1, await harness.Client.GetSequence("a").NextAsync("key"));
+        await harness.Client.DisposeAsync();
+        Assert.Equal(["Next", "Next", "Next", "Next"], _writes);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Unknown_outcome_without_an_idempotency_key_is_reported_and_not_retried(bool isReportedByMember)
+    {
+        var failure = isReportedByMember ? Unknown : TransportFailure;
+        await using var harness = await StartAsync(failure, failure);
+        var sequence = harness.Client.GetSequence("a");
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () => await sequence.NextAsync());
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => sequence.RemoveAsync());
+        Assert.Equal(["Next", "Remove"], _writes);
+    }
+
+    [Fact]
+    public async Task Write_that_had_no_effect_is_retried()
+    {
+        await using var harness = await StartAsync(Unavailable, Rejected);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() => harness.Client.GetSequence("a").RemoveAsync());
+        Assert.Equal(["Remove", "Remove"], _writes);
+    }
+
+    [Fact]
+    public async Task Rejection_after_an_unknown_outcome_is_reported_as_unknown()
+    {
+        await using var harness = await StartAsync(Unknown, Rejected);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.GetSequence("a").CreateAsync());
+        Assert.Equal(["Create", "Create"], _writes);
+    }
+
+    [Fact]
+    public async Task Membership_change_goes_to_another_member_only_if_it_had_no_effect()
+    {
+        await using var harness = await StartAsync(Unavailable, Unknown);
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => harness.Client.Admin.RemoveMemberAsync(2));
+        Assert.Equal(["ChangeMembers", "ChangeMembers"], _writes);
+        Assert.Equal(2, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
+    }
+
+    /// <summary>Starts members that together answer the first writes with these failures.</summary>
+    private async Task<ClientHarness> StartAsync(params RpcException[] failures)
+    {
+        var remaining = new ConcurrentQueue<RpcException>(failures);
+        var harness = await ClientHarness.StartAsync(members: 2, options => options.UseSessions = false);
+        foreach (var member in harness.FakeMembers)
+        {
+            member.UnaryCallErrorSelector = method =>
+            {
+                if (method == "Describe")
+                {
+                    return null;
+                }
+
+                _writes.Enqueue(method);
+                return remaining.TryDequeue(out var failure) ? failure : null;
+            };
+        }
+
+        return harness;
+    }
+}

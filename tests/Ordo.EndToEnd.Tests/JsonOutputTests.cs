@@ -1,0 +1,31 @@
+using Ordo.EndToEnd.Tests.Clusters;
+
+namespace Ordo.EndToEnd.Tests;
+
+/// <summary>The CLI talks gRPC and formats its own JSON, which must stay the same as that of the REST API.</summary>
+public sealed class JsonOutputTests
+{
+    [Fact]
+    public async Task Json_output_equals_the_REST_response()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
+        await cluster.RunOrdoAndGetOutputAsync("seq", "create", "a", "--format", "{yyyy}-{id}", "--period", "year");
+        await cluster.RunOrdoAndGetOutputAsync("next", "a", "--date", "2026-12-31", "--count", "2");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "void", "a", "1", "--reason", "a \"jam\" in Zürich");
+        await cluster.RunOrdoAndGetOutputAsync("seq", "close", "a", "2026");
+        await cluster.RunOrdoAndGetOutputAsync("topic", "publish", "news", "text");
+        await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "1");
+
+        await AssertSameAsync("v1/sequences", "seq", "ls");
+        await AssertSameAsync("v1/sequences/a", "seq", "show", "a");
+        await AssertSameAsync("v1/sequences/a/register", "seq", "register", "a");
+        await AssertSameAsync("v1/topics", "topic", "ls");
+        await AssertSameAsync("v1/cluster/quotas", "cluster", "quotas");
+
+        async Task AssertSameAsync(string path, params string[] command)
+        {
+            var printed = Assert.Single(await cluster.RunOrdoAndGetOutputAsync([.. command, "--json"]));
+            Assert.Equal((await cluster.GetMemberClient(1).SendAsync(HttpMethod.Get, path)).Body, printed);
+        }
+    }
+}

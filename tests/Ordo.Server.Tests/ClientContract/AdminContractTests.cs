@@ -1,0 +1,69 @@
+using Ordo.Client;
+using Ordo.Replication;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+/// <summary>The administrative operations that a single member can show.</summary>
+public sealed class AdminContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
+{
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Backup_is_complete_and_contains_the_state(Transport transport)
+    {
+        var client = clients.GetClient(transport);
+        var before = await client.Admin.BackupAsync(Stream.Null, cancellationToken: Token);
+        await client.GetTopic($"large-{transport}").PublishAsync(new byte[300_000], cancellationToken: Token);
+
+        using var backup = new MemoryStream();
+        var size = await client.Admin.BackupAsync(backup, cancellationToken: Token);
+        Assert.Equal(backup.Length, size);
+        Assert.True(size > before + 300_000);
+        Assert.Equal((await client.DescribeClusterAsync(Token)).Id, BackupFile.VerifyAndReadClusterId(backup));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Quotas_count_a_new_sequence(Transport transport)
+    {
+        var client = clients.GetClient(transport);
+        var before = await CountSequencesAsync();
+        await client.GetSequence($"counted-{transport}").CreateAsync(cancellationToken: Token);
+        Assert.Equal(before + 1, await CountSequencesAsync());
+
+        async Task<long> CountSequencesAsync() =>
+            (await client.Admin.ListQuotasAsync(Token))
+                .Single(quota => quota is { User: null, Resource: "sequences" })
+                .Count;
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Release_moves_a_sequence_above_the_stated_id(Transport transport)
+    {
+        var client = clients.GetClient(transport);
+        var sequence = client.GetSequence($"released-{transport}");
+        await client.Admin.ReleaseFenceAsync(sequence.Name, FenceRelease.AboveId(41), Token);
+        Assert.Equal(42, await sequence.NextAsync(Token));
+        Assert.Empty(await client.Admin.ListFencesAsync(Token).ToListAsync(Token));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Impossible_changes_are_rejected(Transport transport)
+    {
+        var admin = clients.GetClient(transport).Admin;
+        await AssertRejectedAsync(OrdoErrorCode.Rejected, admin.RemoveMemberAsync(1, Token));
+        await AssertRejectedAsync(OrdoErrorCode.InvalidRequest, admin.TransferLeaderAsync(7, Token));
+        await AssertRejectedAsync(OrdoErrorCode.UserNotFound, admin.RevokeAsync("nobody", Token));
+        await AssertRejectedAsync(
+            OrdoErrorCode.LastAdmin,
+            admin.GrantAsync("reader", new UserPermissions { Read = [""] }, cancellationToken: Token)
+        );
+        Assert.Empty(await admin.ListUsersAsync(Token));
+
+        static async Task AssertRejectedAsync(OrdoErrorCode expected, Task call) =>
+            Assert.Equal(expected, (await Assert.ThrowsAsync<OrdoRejectedException>(() => call)).ErrorCode);
+    }
+}

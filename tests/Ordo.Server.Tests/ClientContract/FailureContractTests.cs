@@ -1,0 +1,138 @@
+using Ordo.Client;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+/// <summary>Cancellation, disposal, outages and restarts. Each test has its own member.</summary>
+public sealed class FailureContractTests : IAsyncLifetime
+{
+    private readonly ClientContractFixture _clients = new();
+    private readonly TaskCompletionSource _unblockMember = new();
+
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    public ValueTask InitializeAsync() => _clients.InitializeAsync();
+
+    public ValueTask DisposeAsync()
+    {
+        _unblockMember.TrySetResult();
+        return _clients.DisposeAsync();
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Call_that_is_canceled_in_advance_has_no_effect(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders");
+        var canceled = new CancellationToken(canceled: true);
+        await Assert.ThrowsAsync<OperationCanceledException>(async () => await orders.NextAsync(canceled));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => orders.CreateAsync(cancellationToken: canceled));
+        Assert.Null(await orders.GetAsync(cancellationToken: TestCancellationToken));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Call_that_is_canceled_in_flight_reports_its_IDs_later(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders");
+        var canceled = await CancelInFlightAsync(orders);
+        Assert.False(canceled.Outcome.IsCompleted);
+
+        _unblockMember.SetResult();
+        Assert.Equal(new IdRange(2, 2), await canceled.Outcome);
+        Assert.Equal(3, await orders.NextAsync(TestCancellationToken));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Disposal_makes_the_outcome_of_a_request_in_flight_unknown(Transport transport)
+    {
+        var client = _clients.GetClient(transport);
+        var canceled = await CancelInFlightAsync(client.GetSequence("orders"));
+        await client.DisposeAsync();
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => canceled.Outcome);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Disposal_ends_readers_and_later_calls(Transport transport)
+    {
+        var client = _clients.GetClient(transport);
+        await client.GetTopic("news").PublishAsync("one", cancellationToken: TestCancellationToken);
+        await using var messages = client
+            .GetTopic("news")
+            .ReadAsync(cancellationToken: TestCancellationToken)
+            .GetAsyncEnumerator(TestCancellationToken);
+        Assert.True(await messages.MoveNextAsync());
+        var waiting = messages.MoveNextAsync().AsTask();
+
+        await client.DisposeAsync();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => waiting);
+        var orders = client.GetSequence("orders");
+        await Assert.ThrowsAsync<ObjectDisposedException>(async () => await orders.NextAsync(TestCancellationToken));
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => orders.RemoveAsync(TestCancellationToken));
+        var unaffected = _clients.GetOtherClient(transport).GetSequence("orders");
+        Assert.Null(await unaffected.GetAsync(cancellationToken: TestCancellationToken));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Calls_are_unavailable_after_the_member_has_stopped(Transport transport)
+    {
+        // Only the network client waits for its timeout, because it cannot know that the member will not return.
+        await using var impatient = _clients.CreateNetworkClient(TimeSpan.FromMilliseconds(100));
+        var client = transport == Transport.Network ? impatient : _clients.GetClient(transport);
+        var orders = client.GetSequence("orders");
+        await _clients.StopMemberAsync();
+
+        await Assert.ThrowsAsync<OrdoUnavailableException>(async () => await orders.NextAsync(TestCancellationToken));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => orders.RemoveAsync(TestCancellationToken));
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+            orders.GetAsync(ReadLevel.Local, TestCancellationToken)
+        );
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.DescribeClusterAsync(TestCancellationToken));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task IDs_and_idempotency_keys_survive_a_restart(Transport transport)
+    {
+        var before = _clients.GetClient(transport).GetSequence("orders");
+        await before.CreateAsync(start: 10, cancellationToken: TestCancellationToken);
+        var keyed = await before.NextAsync(2, "k", TestCancellationToken);
+
+        await _clients.RestartMemberAsync();
+        var after = _clients.GetClient(transport).GetSequence("orders");
+        Assert.Equal(keyed with { IsReplayed = true }, await after.NextAsync(2, "k", TestCancellationToken));
+        Assert.Equal(12, await after.NextAsync(TestCancellationToken));
+        Assert.True(await after.RemoveAsync(TestCancellationToken));
+    }
+
+    /// <summary>Issues ID 1, blocks the member's event loop, and cancels a request that has been sent.</summary>
+    private async Task<OrdoCanceledException> CancelInFlightAsync(ISequence sequence)
+    {
+        Assert.Equal(1, await sequence.NextAsync(TestCancellationToken));
+        var blocked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = _clients.Member.ReadAsync(
+            _ =>
+            {
+                blocked.SetResult();
+                return _unblockMember.Task.Wait(Eventually.DefaultTimeout);
+            },
+            local: true,
+            Eventually.DefaultTimeout
+        );
+        await blocked.Task;
+
+        // A request that is canceled before it is sent has no effect, so it can be repeated.
+        Exception? failure = null;
+        await Eventually.TrueAsync("a request is canceled in flight", async () =>
+        {
+            using var cancellation = new CancellationTokenSource();
+            var call = sequence.NextAsync(cancellation.Token).AsTask();
+            await cancellation.CancelAsync();
+            failure = await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
+            return failure is OrdoCanceledException;
+        });
+        return (OrdoCanceledException)failure!;
+    }
+}

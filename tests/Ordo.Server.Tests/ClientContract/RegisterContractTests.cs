@@ -1,0 +1,173 @@
+using Ordo.Client;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+/// <summary>Issuing and voiding formatted numbers.</summary>
+public sealed class RegisterContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
+{
+    private static readonly DateOnly LastDayOfYear = new(2026, 12, 31);
+
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Issues_formatted_numbers_once_per_idempotency_key(Transport transport)
+    {
+        var invoices = await CreateFormattedSequenceAsync(transport, "keys");
+        var first = await invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken);
+        Assert.Equal(
+            ("INV-2026-01236", LastDayOfYear, 1236),
+            (first.FormattedNumbers.Single(), first.DocumentDate, first.First)
+        );
+        var retry = await invoices.NextAsync(
+            LastDayOfYear.AddDays(1),
+            "order-1",
+            cancellationToken: TestCancellationToken
+        );
+        Assert.Equal(first with { IsReplayed = true }, retry);
+        Assert.Equal(
+            retry,
+            await invoices.GetByIdempotencyKeyAsync("order-1", cancellationToken: TestCancellationToken)
+        );
+        Assert.Equal(
+            ["INV-2027-00001", "INV-2027-00002"],
+            (
+                await invoices.NextAsync(LastDayOfYear.AddDays(1), count: 2, cancellationToken: TestCancellationToken)
+            ).FormattedNumbers
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Rejects_the_idempotency_key_of_a_voided_number(Transport transport)
+    {
+        var invoices = await CreateFormattedSequenceAsync(transport, "voids");
+        var number = (
+            await invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken)
+        ).FormattedNumbers[0];
+        await invoices.VoidNumberAsync(number, "paid elsewhere", TestCancellationToken);
+        Assert.Equal(
+            OrdoErrorCode.NumberVoided,
+            await GetRejectionCodeAsync(() => invoices.VoidNumberAsync(number, "paid elsewhere", TestCancellationToken))
+        );
+        Assert.Equal(
+            OrdoErrorCode.NumberVoided,
+            await GetRejectionCodeAsync(() =>
+                invoices.NextAsync(LastDayOfYear, "order-1", cancellationToken: TestCancellationToken).AsTask()
+            )
+        );
+        Assert.Equal(
+            OrdoErrorCode.NumberVoided,
+            await GetRejectionCodeAsync(() =>
+                invoices.GetByIdempotencyKeyAsync("order-1", cancellationToken: TestCancellationToken)
+            )
+        );
+        Assert.Equal(
+            OrdoErrorCode.NumberNotFound,
+            await GetRejectionCodeAsync(() => invoices.VoidNumberAsync("INV-2026-09999", "x", TestCancellationToken))
+        );
+        Assert.Equal(
+            OrdoErrorCode.InvalidRequest,
+            await GetRejectionCodeAsync(() => invoices.VoidNumberAsync(number, "", TestCancellationToken))
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Rejects_invalid_formats_dates_and_counts(Transport transport)
+    {
+        var invoices = await CreateFormattedSequenceAsync(transport, "refusals");
+        Assert.Equal(
+            OrdoErrorCode.InvalidRequest,
+            await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV"), TestCancellationToken))
+        );
+        Assert.Equal(
+            OrdoErrorCode.ConfigurationMismatch,
+            await GetRejectionCodeAsync(() => invoices.CreateAsync(new NumberFormat("INV-{id}"), TestCancellationToken))
+        );
+        Assert.Equal(
+            OrdoErrorCode.DateMissing,
+            await GetRejectionCodeAsync(() => invoices.NextAsync(cancellationToken: TestCancellationToken).AsTask())
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            invoices.NextAsync(new DateOnly(1999, 12, 31), cancellationToken: TestCancellationToken).AsTask()
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            invoices.NextAsync(LastDayOfYear, count: 1001, cancellationToken: TestCancellationToken).AsTask()
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Register_is_read_in_pages_and_archived_at_the_position_of_the_read(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var invoices = await CreateFormattedSequenceAsync(transport, "archive");
+        await invoices.NextAsync(LastDayOfYear, "batch", count: 700, token);
+        var outdated = await invoices.ReadRegisterAsync(cancellationToken: token).FirstAsync(token);
+        Assert.Equal(
+            new VoidedNumberInfo("INV-2026-01237", 1237),
+            await invoices.VoidNumberAsync("1237", "jam", token)
+        );
+        Assert.True((await invoices.DescribeIdempotencyKeyAsync("batch", cancellationToken: token))!.IsVoided);
+        Assert.Null(await invoices.DescribeIdempotencyKeyAsync("unused", cancellationToken: token));
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            invoices.ArchiveAsync(outdated.Position, cancellationToken: token)
+        );
+        Assert.Equal(OrdoErrorCode.RegisterChanged, rejection.ErrorCode);
+
+        var pages = await invoices.ReadRegisterAsync(cancellationToken: token).ToListAsync(token);
+        Assert.True(pages.Count > 1);
+        Assert.Equal(700, pages.Sum(page => page.Entries.Count));
+        var filtered = await invoices
+            .ReadRegisterAsync(new RegisterFilter { FromId = 1237, ToId = 1237 }, cancellationToken: token)
+            .ToListAsync(token);
+        var entry = Assert.Single(filtered.SelectMany(page => page.Entries));
+        Assert.Equal(
+            ("INV-2026-01237", LastDayOfYear, "batch", "jam"),
+            (entry.Number, entry.DocumentDate, entry.IdempotencyKey, entry.VoidReason)
+        );
+
+        await invoices.NextAsync(LastDayOfYear, cancellationToken: token);
+        Assert.Equal(700, await invoices.ArchiveAsync(pages[0].Position, "2026", token));
+        var period = Assert.Single((await invoices.GetAsync(cancellationToken: token))!.Register!.Periods);
+        Assert.Equal(new RegisterPeriodInfo("2026", 1236, 1936, "INV-2026-01936", 1936, 0, ClosedAt: null), period);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Periods_close_and_reopen_and_a_new_format_starts_with_the_next_period(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var invoices = await CreateFormattedSequenceAsync(transport, "periods");
+        await invoices.ClosePeriodAsync("2026", token);
+        var rejection = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await invoices.NextAsync(LastDayOfYear, cancellationToken: token)
+        );
+        Assert.Equal(OrdoErrorCode.PeriodClosed, rejection.ErrorCode);
+        await invoices.ReopenPeriodAsync("2026", token);
+        await invoices.NextAsync(LastDayOfYear, cancellationToken: token);
+
+        var register = (await invoices.SetFormatAsync("RE-{yyyy}-{id}", token)).Register!;
+        Assert.Equal(
+            [new(null, "INV-{yyyy}-{id:00000}"), new RegisterFormatInfo("2027", "RE-{yyyy}-{id}")],
+            register.Formats
+        );
+    }
+
+    private async Task<ISequence> CreateFormattedSequenceAsync(Transport transport, string name)
+    {
+        var invoices = clients.GetClient(transport).GetSequence($"{name}-{transport}");
+        await invoices.CreateAsync(
+            new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year)
+            {
+                PeriodStartIds = new Dictionary<string, long> { ["2026"] = 1236 },
+            },
+            TestCancellationToken
+        );
+        return invoices;
+    }
+
+    private static async Task<OrdoErrorCode> GetRejectionCodeAsync(Func<Task> call) =>
+        (await Assert.ThrowsAsync<OrdoRejectedException>(call)).ErrorCode;
+}

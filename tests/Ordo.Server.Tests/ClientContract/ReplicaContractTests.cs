@@ -1,0 +1,247 @@
+using Ordo.Client;
+using Ordo.Server.Tests.Topics;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+/// <summary>Replicas have the same state in every process, whatever happens to messages and processes.</summary>
+public sealed class ReplicaContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
+{
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Submit_returns_the_result_of_applying_the_command_locally(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"counts-{transport}");
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await using var otherReplica = await clients
+            .GetOtherClient(transport)
+            .GetTopic(topic.Name)
+            .JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        var totals = await Task.WhenAll(
+            Enumerable
+                .Range(0, 50)
+                .Select(index =>
+                    (index % 2 == 0 ? replica : otherReplica).SubmitAsync(
+                        new IncrementCommand("a", 1),
+                        TestCancellationToken
+                    )
+                )
+        );
+        Assert.Equal(Enumerable.Range(1, 50), totals.Order());
+        await replica.SyncAsync(TestCancellationToken);
+        await otherReplica.SyncAsync(TestCancellationToken);
+        Assert.Equal(
+            (50, 50),
+            (replica.Read(state => state.Counters["a"]), otherReplica.Read(state => state.Counters["a"]))
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Late_replica_starts_from_the_latest_checkpoint(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"late-{transport}");
+        var options = new ReplicaOptions { CheckpointInterval = 10 };
+        await using var first = await topic.JoinAsync<CounterState>(options, TestCancellationToken);
+        for (var count = 0; count < 100; count++)
+        {
+            await first.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken);
+        }
+
+        await Eventually.TrueAsync("the first messages go", async () =>
+            (await topic.GetAsync(cancellationToken: TestCancellationToken))!.FirstOffset > 1
+        ); // The first messages are gone, and two checkpoints stand for them.
+        await using var lateReplica = await topic.JoinAsync<CounterState>(options, TestCancellationToken);
+        Assert.Equal(100, lateReplica.Read(state => state.Counters["a"]));
+        Assert.Equal(100, lateReplica.AppliedOffset);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task A_command_that_cannot_be_applied_stops_every_replica_until_it_is_skipped(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"stops-{transport}");
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        Assert.Equal(5, await replica.SubmitAsync(new IncrementCommand("a", 5), TestCancellationToken));
+        var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
+            replica.SubmitAsync(new IncrementCommand("a", -1), TestCancellationToken)
+        );
+        Assert.Contains("stands still at offset 2: No negative counts.", exception.Message, StringComparison.Ordinal);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken)
+        );
+        await using var otherReplica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await Eventually.TrueAsync("both are back at 1", () =>
+            replica.AppliedOffset == 1 && otherReplica.AppliedOffset == 1
+        );
+        Assert.Equal(5, otherReplica.Read(state => state.Counters["a"])); // Nothing of the half-done change is left.
+
+        await topic.SkipAsync(2, TestCancellationToken);
+        await Eventually.TrueAsync("both go on", () => replica.AppliedOffset == 2 && otherReplica.AppliedOffset == 2);
+        Assert.Equal(6, await otherReplica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
+        await replica.SyncAsync(TestCancellationToken);
+        Assert.Equal(6, replica.Read(state => state.Counters["a"]));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Command_with_an_unknown_field_is_reported_as_an_error(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"versions-{transport}");
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await topic.PublishAsync("""{"name":"a","by":1,"reason":"new"}""", cancellationToken: TestCancellationToken);
+        await Eventually.TrueAsync("it says what it does not know", async () =>
+            (await Record.ExceptionAsync(() => replica.SyncAsync(TestCancellationToken)))?.Message.Contains(
+                "reason",
+                StringComparison.Ordinal
+            ) == true
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Get_only_properties_and_private_fields_survive_trimming(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"private-{transport}");
+        var options = new ReplicaOptions { CheckpointInterval = 5 };
+        await using var first = await topic.JoinAsync<Tally>(options, TestCancellationToken);
+        await Task.WhenAll(Enumerable.Range(1, 50).Select(number => first.SubmitAsync(number, TestCancellationToken)));
+        await Eventually.TrueAsync("messages are trimmed", async () =>
+            (await topic.GetAsync(cancellationToken: TestCancellationToken))!.FirstOffset > 1
+        );
+
+        await using var lateReplica = await topic.JoinAsync<Tally>(options, TestCancellationToken);
+        Assert.Equal((50, 1275), lateReplica.Read(state => (state.Values.Count, state.Sum)));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task A_serializer_that_loses_state_never_causes_trimming(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"lossy-{transport}");
+        var options = new ReplicaOptions { CheckpointInterval = 2 };
+        await using var tally = await topic.JoinAsync(new Tally.LossySerializer(), options, TestCancellationToken);
+        for (var number = 1; number <= 20; number++)
+        {
+            await tally.SubmitAsync(number, TestCancellationToken);
+        }
+
+        var topicInfo = await topic.GetAsync(cancellationToken: TestCancellationToken);
+        Assert.Equal((1, 0), (topicInfo!.FirstOffset, topicInfo.CheckpointOffset));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Idempotency_key_applies_a_command_once_across_replicas(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"keyed-{transport}");
+        var options = new ReplicaOptions { CheckpointInterval = 3, MaxStoredResults = 2 };
+        await using var first = await topic.JoinAsync<Tally>(options, TestCancellationToken);
+        var results = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => first.SubmitAsync(7, "a", TestCancellationToken))
+        );
+        Assert.Equal([7, 7, 7], results);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => first.SubmitAsync(1, TestCancellationToken)));
+        await Eventually.TrueAsync("the command is trimmed", async () =>
+            (await topic.GetAsync(cancellationToken: TestCancellationToken))!.FirstOffset > 1
+        );
+
+        await using var lateReplica = await clients
+            .GetOtherClient(transport)
+            .GetTopic(topic.Name)
+            .JoinAsync<Tally>(options, TestCancellationToken);
+        Assert.Equal(7, await lateReplica.SubmitAsync(7, "a", TestCancellationToken));
+        var reused = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            lateReplica.SubmitAsync(8, "a", TestCancellationToken)
+        );
+        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, reused.ErrorCode);
+
+        await lateReplica.SubmitAsync(1, "b", TestCancellationToken);
+        await lateReplica.SubmitAsync(1, "c", TestCancellationToken);
+        var expired = await Assert.ThrowsAsync<OrdoResultExpiredException>(() =>
+            lateReplica.SubmitAsync(7, "a", TestCancellationToken)
+        );
+        Assert.Equal((1, 29), (expired.Offset, lateReplica.Read(state => state.Sum)));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task First_submission_gets_its_result_despite_concurrent_eviction(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"evicted-{transport}");
+        await using var tally = await topic.JoinAsync<Tally>(
+            new ReplicaOptions { MaxStoredResults = 1 },
+            TestCancellationToken
+        );
+        var keys = Enumerable.Range(1, 50).ToList();
+        var sums = await Task.WhenAll(keys.Select(key => tally.SubmitAsync(1, $"{key}", TestCancellationToken)));
+        Assert.Equal(keys, sums.Order());
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Replica_resets_when_its_topic_is_removed_and_recreated(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"again-{transport}");
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        for (var count = 1; count <= 5; count++)
+        {
+            Assert.Equal(count, await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
+        }
+
+        Assert.True(await topic.RemoveAsync(TestCancellationToken));
+        await Eventually.TrueAsync("it has begun again", () => replica.AppliedOffset == 0);
+        Assert.Equal(1, await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
+        await replica.SyncAsync(TestCancellationToken);
+        Assert.Equal(1, replica.Read(state => state.Counters["a"]));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Disposed_replica_throws_ObjectDisposedException(Transport transport)
+    {
+        var replica = await clients
+            .GetClient(transport)
+            .GetTopic($"closed-{transport}")
+            .JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        await replica.DisposeAsync();
+        await Assert.ThrowsAsync<ObjectDisposedException>(() =>
+            replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken)
+        );
+        await clients
+            .GetClient(transport)
+            .GetTopic($"closed-{transport}")
+            .PublishAsync("x", cancellationToken: TestCancellationToken);
+        await Assert.ThrowsAsync<ObjectDisposedException>(() => replica.SyncAsync(TestCancellationToken));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Join_is_rejected_for_a_trimmed_topic_without_a_checkpoint(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"trimmed-{transport}");
+        await topic.CreateAsync(new TopicRetention(MaxMessages: 1), TestCancellationToken);
+        await topic.PublishAsync(
+            [new("1"u8.ToArray()), new("2"u8.ToArray())],
+            cancellationToken: TestCancellationToken
+        );
+        var exception = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken)
+        );
+        Assert.Contains("RequireCheckpoint", exception.Message, StringComparison.Ordinal);
+    }
+
+    private sealed record IncrementCommand(string Name, int By);
+
+    private sealed class CounterState : IReplicatedState<IncrementCommand, int>
+    {
+        public Dictionary<string, int> Counters { get; init; } = [];
+
+        public int Apply(IncrementCommand command)
+        {
+            Counters[command.Name] = Counters.GetValueOrDefault(command.Name) + command.By;
+            return command.By < 0 ? throw new ArgumentException("No negative counts.") : Counters[command.Name];
+        }
+    }
+}

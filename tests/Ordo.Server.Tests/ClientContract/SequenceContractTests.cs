@@ -1,0 +1,197 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Ordo.Client;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+/// <summary>Sequences, argument checks and telemetry. Each test has its own member.</summary>
+public sealed class SequenceContractTests : IAsyncLifetime
+{
+    private readonly ClientContractFixture _clients = new();
+
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    public ValueTask InitializeAsync() => _clients.InitializeAsync();
+
+    public ValueTask DisposeAsync() => _clients.DisposeAsync();
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Sequence_can_be_created_used_changed_listed_and_removed(Transport transport)
+    {
+        var client = _clients.GetClient(transport);
+        var tickets = client.GetSequence("tickets", mustExist: true);
+        Assert.Equal(
+            OrdoErrorCode.SequenceNotFound,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await tickets.NextAsync(TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+        Assert.Null(await tickets.GetAsync(cancellationToken: TestCancellationToken));
+        var created = await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken);
+        Assert.Equal(new SequenceInfo("tickets", 100, 10, 90, TimeSpan.FromHours(1)), created);
+        Assert.Equal(
+            created with
+            {
+                AlreadyExisted = true,
+            },
+            await tickets.CreateAsync(100, 10, TimeSpan.FromHours(1), TestCancellationToken)
+        );
+        Assert.Equal(
+            OrdoErrorCode.ConfigurationMismatch,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    tickets.CreateAsync(cancellationToken: TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+
+        var ids = await tickets.NextAsync(3, "k", TestCancellationToken);
+        Assert.Equal([100L, 110, 120], ids);
+        Assert.Equal(
+            OrdoErrorCode.IdempotencyKeyReused,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await tickets.NextAsync(2, "k", TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+        Assert.Equal(
+            ids with
+            {
+                IsReplayed = true,
+            },
+            await tickets.GetByIdempotencyKeyAsync("k", cancellationToken: TestCancellationToken)
+        );
+        Assert.Null(await tickets.GetByIdempotencyKeyAsync("other", cancellationToken: TestCancellationToken));
+        Assert.Equal(created with { LastId = 120 }, await tickets.GetAsync(ReadLevel.Local, TestCancellationToken));
+
+        var changed = created with { LastId = 120, KeyRetention = TimeSpan.FromDays(30) };
+        Assert.Equal(changed, await tickets.SetKeyRetentionAsync(TimeSpan.FromDays(30), TestCancellationToken));
+        Assert.Equal(
+            OrdoErrorCode.SequenceNotFound,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    client.GetSequence("none").SetKeyRetentionAsync(TimeSpan.FromDays(1), TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+
+        await client.GetSequence("a").NextAsync(TestCancellationToken);
+        Assert.Equal(["a", "tickets"], await ListSequenceNamesAsync(client));
+        Assert.True(await tickets.RemoveAsync(TestCancellationToken));
+        Assert.False(await tickets.RemoveAsync(TestCancellationToken));
+        Assert.Equal(
+            OrdoErrorCode.SequenceRemoved,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await client.GetSequence("tickets").NextAsync(TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+        Assert.Equal(["a"], await ListSequenceNamesAsync(client));
+
+        var cluster = await client.DescribeClusterAsync(TestCancellationToken);
+        Assert.Equal((1, 1), (cluster.LeaderId, cluster.RespondingMemberId));
+        Assert.NotNull(cluster.Id);
+        Assert.Single(cluster.Members);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Concurrent_callers_get_consecutive_IDs(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders");
+        var ids = await Task.WhenAll(
+            Enumerable.Range(0, 3000).Select(_ => Task.Run(() => orders.NextAsync(TestCancellationToken).AsTask()))
+        );
+        Assert.Equal(Enumerable.Range(1, 3000).Select(id => (long)id), ids.Order());
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Listing_sequences_returns_all_pages(Transport transport)
+    {
+        var client = _clients.GetClient(transport);
+        var names = Enumerable.Range(0, 2001).Select(i => $"s{i:d4}").ToList();
+        await Task.WhenAll(names.Select(name => client.GetSequence(name).NextAsync(TestCancellationToken).AsTask()));
+        Assert.Equal(names, await ListSequenceNamesAsync(client));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Exhausted_sequence_rejects_requests(Transport transport)
+    {
+        var orders = _clients.GetClient(transport).GetSequence("orders");
+        await orders.CreateAsync(start: long.MaxValue - 1, cancellationToken: TestCancellationToken);
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await orders.NextAsync(3, TestCancellationToken)
+        );
+        Assert.Equal(OrdoErrorCode.SequenceExhausted, rejected.ErrorCode);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Invalid_arguments_throw_and_have_no_effect(Transport transport)
+    {
+        var client = _clients.GetClient(transport);
+        Assert.Throws<ArgumentException>("name", () => client.GetSequence("no name"));
+        var orders = client.GetSequence("orders");
+        var token = TestCancellationToken;
+        await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", async () => await orders.NextAsync("", token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () => await orders.NextAsync(0, token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("count", async () =>
+            await orders.NextAsync(100_001, token)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("start", () =>
+            orders.CreateAsync(start: -1, cancellationToken: token)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("step", () =>
+            orders.CreateAsync(step: 0, cancellationToken: token)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("keyRetention", () =>
+            orders.CreateAsync(keyRetention: TimeSpan.Zero, cancellationToken: token)
+        );
+        await Assert.ThrowsAsync<ArgumentException>("idempotencyKey", () =>
+            orders.GetByIdempotencyKeyAsync("two words", cancellationToken: token)
+        );
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("readLevel", () => orders.GetAsync((ReadLevel)7, token));
+        Assert.Empty(await ListSequenceNamesAsync(client));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Calls_are_traced_under_the_client_activity_source(Transport transport)
+    {
+        var activities = new ConcurrentQueue<Activity>();
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == OrdoClientTelemetry.Name,
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
+            ActivityStopped = activities.Enqueue,
+        };
+        ActivitySource.AddActivityListener(listener);
+        var sequence = _clients.GetClient(transport).GetSequence($"traced-{transport}");
+        Assert.Equal(1, await sequence.NextAsync("k", TestCancellationToken));
+        await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await sequence.NextAsync(3, "k", TestCancellationToken)
+        );
+
+        var own = activities.Where(activity => sequence.Name.Equals(activity.GetTagItem("ordo.sequence"))).ToList();
+        Assert.Equal([ActivityStatusCode.Unset, ActivityStatusCode.Error], own.Select(activity => activity.Status));
+        Assert.Equal([1L, null], own.Select(activity => activity.GetTagItem("ordo.first")));
+    }
+
+    private static async Task<List<string>> ListSequenceNamesAsync(IOrdoClient client)
+    {
+        var names = new List<string>();
+        await foreach (var sequence in client.ListSequencesAsync(cancellationToken: TestCancellationToken))
+        {
+            names.Add(sequence.Name);
+        }
+
+        return names;
+    }
+}

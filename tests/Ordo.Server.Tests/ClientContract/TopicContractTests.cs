@@ -1,0 +1,328 @@
+using System.Globalization;
+using Ordo.Client;
+
+namespace Ordo.Server.Tests.ClientContract;
+
+/// <summary>Publishing, reading, consumers and checkpoints.</summary>
+public sealed class TopicContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
+{
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Reads_existing_messages_in_order_and_then_follows_new_ones(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"order-{transport}");
+        Assert.Equal(1, await topic.PublishAsync("one", cancellationToken: TestCancellationToken));
+        Assert.Equal(
+            new IdRange(2, 3),
+            await topic.PublishAsync(
+                [new(new byte[] { 1 }), new(new byte[] { 2 }, "x/y")],
+                cancellationToken: TestCancellationToken
+            )
+        );
+        var messages = topic
+            .ReadAsync(cancellationToken: TestCancellationToken)
+            .GetAsyncEnumerator(TestCancellationToken);
+        await using var enumeratorScope = messages;
+        Assert.Equal(("one", "text/plain", 1L), GetTextContentTypeAndOffset(await ReadNextMessageAsync(messages)));
+        Assert.Equal([1], (await ReadNextMessageAsync(messages)).Data.ToArray());
+        Assert.Equal("x/y", (await ReadNextMessageAsync(messages)).ContentType);
+        var pendingRead = ReadNextMessageAsync(messages);
+        Assert.False(pendingRead.IsCompleted);
+        Assert.Equal(4, await topic.PublishAsync("four", cancellationToken: TestCancellationToken));
+        var fourth = await pendingRead;
+        Assert.Equal(("four", "text/plain", 4L), GetTextContentTypeAndOffset(fourth));
+        Assert.Equal(new TopicCursor(5, fourth.TopicId), fourth.NextCursor);
+        Assert.InRange(fourth.Timestamp, DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow.AddHours(1));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Retry_with_the_same_idempotency_key_returns_the_same_offsets(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"keys-{transport}");
+        var first = await topic.PublishAsync([new("a"u8.ToArray())], "k", cancellationToken: TestCancellationToken);
+        var retry = await topic.PublishAsync([new("a"u8.ToArray())], "k", cancellationToken: TestCancellationToken);
+        Assert.Equal((1, 1, true), (first.First, retry.First, retry.IsReplayed));
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await topic.PublishAsync([new("b"u8.ToArray())], "k", cancellationToken: TestCancellationToken)
+        );
+        Assert.Equal(OrdoErrorCode.IdempotencyKeyReused, rejected.ErrorCode);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Topic_can_be_created_updated_listed_and_removed(Transport transport)
+    {
+        var client = clients.GetClient(transport);
+        var topic = client.GetTopic($"admin-{transport}", mustExist: true);
+        Assert.Null(await topic.GetAsync(cancellationToken: TestCancellationToken));
+        Assert.Equal(
+            OrdoErrorCode.TopicNotFound,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await topic.PublishAsync("x", cancellationToken: TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+        Assert.Equal(
+            OrdoErrorCode.TopicNotFound,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                    await ReadNextMessageAsync(
+                        topic
+                            .ReadAsync(cancellationToken: TestCancellationToken)
+                            .GetAsyncEnumerator(TestCancellationToken)
+                    )
+                )
+            ).ErrorCode
+        );
+        var retention = new TopicRetention(MaxMessages: 2, MaxAge: TimeSpan.FromDays(1));
+        var created = await topic.CreateAsync(retention, TestCancellationToken);
+        Assert.Equal(
+            (topic.Name, 1, 0, retention),
+            (created.Name, created.FirstOffset, created.LastOffset, created.Retention)
+        );
+        Assert.Equal(created.Id, (await topic.CreateAsync(retention, TestCancellationToken)).Id);
+        Assert.Equal(
+            OrdoErrorCode.ConfigurationMismatch,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    topic.CreateAsync(cancellationToken: TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+        Assert.Equal(
+            new TopicRetention(MaxMessages: 3),
+            (await topic.SetRetentionAsync(new TopicRetention(MaxMessages: 3), TestCancellationToken)).Retention
+        );
+
+        for (var i = 0; i < 5; i++)
+        {
+            await topic.PublishAsync($"{i}", cancellationToken: TestCancellationToken);
+        }
+
+        var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
+            await ReadNextMessageAsync(
+                topic.ReadAsync(1, TestCancellationToken).GetAsyncEnumerator(TestCancellationToken)
+            )
+        );
+        Assert.Equal((0, new TopicCursor(3, created.Id)), (outOfRange.CheckpointOffset, outOfRange.ResumeCursor));
+        Assert.Contains(
+            await client.ListTopicsAsync(cancellationToken: TestCancellationToken).ToListAsync(TestCancellationToken),
+            info => info.Name == topic.Name && info is { FirstOffset: 3, LastOffset: 5 }
+        );
+        Assert.True(await topic.RemoveAsync(TestCancellationToken));
+        Assert.False(await topic.RemoveAsync(TestCancellationToken));
+        Assert.NotEqual(created.Id, (await topic.CreateAsync(cancellationToken: TestCancellationToken)).Id);
+        await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
+            await ReadNextMessageAsync(
+                topic
+                    .ReadAsync(outOfRange.ResumeCursor, TestCancellationToken)
+                    .GetAsyncEnumerator(TestCancellationToken)
+            )
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Consumer_resumes_from_its_stored_offset(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"readers-{transport}");
+        await topic.PublishAsync(
+            [.. Enumerable.Range(1, 5).Select(number => new NewMessage(BitConverter.GetBytes(number)))],
+            cancellationToken: TestCancellationToken
+        );
+        Assert.Equal("1 2 3", await ReadAsConsumerAndJoinValuesAsync(topic, 3));
+        Assert.Equal("3 4", await ReadAsConsumerAndJoinValuesAsync(topic, 2)); // The last one was not done with: nobody had asked for the next.
+        Assert.Equal(4, (await topic.GetAsync(cancellationToken: TestCancellationToken))!.ConsumerOffsets["billing"]);
+        await topic.SetConsumerOffsetAsync("billing", 2, allowRewind: true, TestCancellationToken);
+        Assert.Equal("2", await ReadAsConsumerAndJoinValuesAsync(topic, 1));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Multipart_checkpoint_round_trips(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"checkpoints-{transport}");
+        Assert.Null(await topic.GetCheckpointAsync(TestCancellationToken));
+        await topic.PublishAsync(
+            [new("1"u8.ToArray()), new("2"u8.ToArray())],
+            cancellationToken: TestCancellationToken
+        );
+        var state = new byte[1_300_000];
+        new Random(1).NextBytes(state);
+        await topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[] { 7 }, TopicId: 0), TestCancellationToken);
+        var last = await topic.ReadAsync(2, TestCancellationToken).FirstAsync(TestCancellationToken);
+        await topic.SaveCheckpointAsync(last, state, TestCancellationToken);
+        var checkpoint = await topic.GetCheckpointAsync(TestCancellationToken);
+        Assert.Equal((2, 3), (checkpoint!.Offset, checkpoint.NextCursor.Offset));
+        Assert.True(state.AsSpan().SequenceEqual(checkpoint.State.Span));
+        Assert.Equal(
+            OrdoErrorCode.CheckpointOutdated,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    topic.SaveCheckpointAsync(checkpoint with { Offset = 1 }, TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+        Assert.Equal(
+            OrdoErrorCode.MessageNotFound,
+            (
+                await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+                    topic.SaveCheckpointAsync(checkpoint with { Offset = 3 }, TestCancellationToken)
+                )
+            ).ErrorCode
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Publishes_large_and_small_messages_concurrently(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"large-{transport}");
+        var sizes = Enumerable.Range(0, 40).Select(index => index % 10 == 0 ? 1_000_000 : index * 1000).ToList();
+        var offsets = await Task.WhenAll(
+            sizes.Select(size => topic.PublishAsync(new byte[size], cancellationToken: TestCancellationToken).AsTask())
+        );
+        Assert.Equal(Enumerable.Range(1, 40).Select(offset => (long)offset), offsets.Order());
+        var read = await topic
+            .ReadAsync(cancellationToken: TestCancellationToken)
+            .Take(40)
+            .ToListAsync(TestCancellationToken);
+        Assert.Equal(
+            offsets.Zip(sizes).OrderBy(pair => pair.First).Select(pair => pair.Second),
+            read.Select(message => message.Data.Length)
+        );
+        await Assert.ThrowsAsync<ArgumentException>(async () =>
+            await topic.PublishAsync(new byte[1_000_001], cancellationToken: TestCancellationToken)
+        );
+    }
+
+    [Theory]
+    [InlineData(Transport.InProcess, false)]
+    [InlineData(Transport.InProcess, true)]
+    [InlineData(Transport.Network, false)]
+    [InlineData(Transport.Network, true)]
+    public async Task Following_a_topic_that_does_not_exist_yet_waits_for_it(Transport transport, bool isConsumer)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"later-{transport}-{isConsumer}");
+        var messages = isConsumer
+            ? topic.ReadAsync("billing", TestCancellationToken)
+            : topic.ReadAsync(1, TestCancellationToken);
+        var first = messages.FirstAsync(TestCancellationToken).AsTask();
+        for (var roundTrip = 0; roundTrip < 20; roundTrip++)
+        {
+            Assert.Null(await topic.GetAsync(cancellationToken: TestCancellationToken)); // Reading does not create it.
+        }
+
+        await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
+        Assert.Equal("one", (await first).Text);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task An_offset_beyond_the_end_is_rejected(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"beyond-{transport}");
+        await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+            await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
+        );
+        await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
+        var outOfRange = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(async () =>
+            await topic.ReadAsync(3, TestCancellationToken).FirstAsync(TestCancellationToken)
+        );
+        Assert.Contains("beyond the end", outOfRange.Message, StringComparison.Ordinal);
+        Assert.Equal(1, outOfRange.ResumeCursor.Offset);
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.SetConsumerOffsetAsync("billing", 3, cancellationToken: TestCancellationToken)
+        );
+        Assert.Equal(OrdoErrorCode.MessageNotFound, rejected.ErrorCode);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Checkpoint_of_a_removed_topic_is_not_stored_in_the_recreated_topic(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"successor-{transport}");
+        var removed = await topic.CreateAsync(cancellationToken: TestCancellationToken);
+        await topic.RemoveAsync(TestCancellationToken);
+        await topic.PublishAsync("new", cancellationToken: TestCancellationToken);
+        await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.SaveCheckpointAsync(new TopicCheckpoint(1, new byte[1], removed.Id), TestCancellationToken)
+        );
+        Assert.Null(await topic.GetCheckpointAsync(TestCancellationToken));
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Pages_continue_at_their_cursor_until_retention_trims_it(Transport transport)
+    {
+        var token = TestCancellationToken;
+        var topic = clients.GetClient(transport).GetTopic($"pages-{transport}");
+        await topic.CreateAsync(new TopicRetention(MaxBytes: 1_000_000), token);
+        await topic.PublishAsync([new("a"u8.ToArray()), new("b"u8.ToArray())], cancellationToken: token);
+        var first = await topic.ReadPageAsync(maxCount: 1, consumer: "mailer", cancellationToken: token);
+        var second = await topic.ReadPageAsync(first.NextCursor, consumer: "mailer", cancellationToken: token);
+        Assert.Equal(("a", "b"), (first.Messages.Single().Text, second.Messages.Single().Text));
+
+        var waiting = topic.ReadPageAsync(second.NextCursor, wait: TimeSpan.FromMinutes(1), cancellationToken: token);
+        await topic.PublishAsync("c", cancellationToken: token);
+        Assert.Equal("c", (await waiting).Messages.Single().Text);
+
+        var updated = await topic.UpdateRetentionAsync(new TopicRetentionUpdate { MaxMessages = 1 }, token);
+        Assert.Equal((new TopicRetention(1, 1_000_000), 2), (updated.Retention, updated.ConsumerOffsets["mailer"]));
+        var trimmed = await Assert.ThrowsAsync<OrdoOffsetOutOfRangeException>(() =>
+            topic.ReadPageAsync(first.NextCursor, cancellationToken: token)
+        );
+        Assert.Equal(second.NextCursor, trimmed.ResumeCursor);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Publishing_at_an_expected_offset_succeeds_only_at_the_end_of_the_topic(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"expected-{transport}");
+        Assert.Equal(1, await topic.PublishAsync("one", "k", expectedOffset: 1, TestCancellationToken));
+        foreach (var wrongOffset in new[] { 1, 3 })
+        {
+            var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(async () =>
+                await topic.PublishAsync("two", expectedOffset: wrongOffset, cancellationToken: TestCancellationToken)
+            );
+            Assert.Equal(OrdoErrorCode.OffsetMismatch, rejected.ErrorCode);
+        }
+
+        NewMessage[] batch = [new("2"u8.ToArray()), new("3"u8.ToArray())];
+        Assert.Equal(
+            new IdRange(2, 3),
+            await topic.PublishAsync(batch, expectedOffset: 2, cancellationToken: TestCancellationToken)
+        );
+        Assert.Equal(4, await topic.PublishAsync("unconditional", cancellationToken: TestCancellationToken));
+
+        // A retry gets the stored result, although the topic has grown.
+        Assert.Equal(1, await topic.PublishAsync("one", "k", expectedOffset: 1, TestCancellationToken));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("expectedOffset", async () =>
+            await topic.PublishAsync("zero", expectedOffset: 0, cancellationToken: TestCancellationToken)
+        );
+    }
+
+    private static async Task<string> ReadAsConsumerAndJoinValuesAsync(ITopic topic, int count) =>
+        string.Join(
+            ' ',
+            await topic
+                .ReadAsync("billing", TestCancellationToken)
+                .Take(count)
+                .Select(message => BitConverter.ToInt32(message.Data.Span))
+                .ToListAsync(TestCancellationToken)
+        );
+
+    private static async Task<TopicMessage> ReadNextMessageAsync(IAsyncEnumerator<TopicMessage> messages)
+    {
+        Assert.True(await messages.MoveNextAsync());
+        return messages.Current;
+    }
+
+    private static (string, string, long) GetTextContentTypeAndOffset(TopicMessage message) =>
+        (message.Text.ToString(CultureInfo.InvariantCulture), message.ContentType, message.Offset);
+}

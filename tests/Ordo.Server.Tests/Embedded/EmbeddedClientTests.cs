@@ -1,0 +1,94 @@
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Ordo.Client;
+using Ordo.Protocol.V1;
+using Ordo.Server.Embedded;
+
+namespace Ordo.Server.Tests.Embedded;
+
+/// <summary>How the in-process client behaves when its member shuts down.</summary>
+public sealed class EmbeddedClientTests : IAsyncDisposable
+{
+    private readonly EmbeddedHostHarness _hosts = new();
+
+    private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
+
+    public ValueTask DisposeAsync() => _hosts.DisposeAsync();
+
+    [Fact]
+    public async Task Graceful_shutdown_closes_the_sessions_of_the_client()
+    {
+        var host = await _hosts.StartHostAsync();
+        var orders = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders");
+        await orders.CreateAsync(cancellationToken: TestCancellationToken);
+        await orders.NextAsync(TestCancellationToken);
+        Assert.Equal(2, await CountSessionsAsync(host));
+
+        Assert.Equal(0, await CountSessionsAsync(await RestartAsync(host)));
+    }
+
+    [Fact]
+    public async Task Shutdown_under_load_tells_every_caller_whether_it_got_an_ID()
+    {
+        var host = await StartPatientHostAsync();
+        var orders = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders");
+        var received = 0;
+        var callers = Enumerable
+            .Range(0, 16)
+            .Select(_ => Task.Run(() => Assert.ThrowsAsync<OrdoUnavailableException>(TakeIdsAsync)))
+            .ToList();
+        await Eventually.TrueAsync("the callers get IDs", () => Volatile.Read(ref received) > 100);
+
+        var restarted = await RestartAsync(host);
+        await Task.WhenAll(callers).WaitAsync(Eventually.DefaultTimeout, TestCancellationToken);
+        var sequence = EmbeddedHostHarness.GetOrdoClient(restarted).GetSequence("orders");
+        Assert.Equal(received, (await sequence.GetAsync(cancellationToken: TestCancellationToken))!.LastId);
+        Assert.Equal(0, await CountSessionsAsync(restarted));
+
+        async Task TakeIdsAsync()
+        {
+            while (true)
+            {
+                await orders.NextAsync(TestCancellationToken);
+                Interlocked.Increment(ref received);
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Shutdown_ends_a_waiting_reader_as_unavailable()
+    {
+        var host = await StartPatientHostAsync();
+        var topic = EmbeddedHostHarness.GetOrdoClient(host).GetTopic("news");
+        await topic.PublishAsync("one", cancellationToken: TestCancellationToken);
+        await using var messages = topic
+            .ReadAsync(cancellationToken: TestCancellationToken)
+            .GetAsyncEnumerator(TestCancellationToken);
+        Assert.True(await messages.MoveNextAsync());
+        var waiting = messages.MoveNextAsync().AsTask();
+
+        await host.StopAsync(TestCancellationToken);
+        await Assert.ThrowsAsync<OrdoUnavailableException>(() =>
+            waiting.WaitAsync(Eventually.DefaultTimeout, TestCancellationToken)
+        );
+    }
+
+    private static async Task<long> CountSessionsAsync(IHost host)
+    {
+        var member = host.Services.GetRequiredService<EmbeddedMember>().MemberHost!;
+        var cluster = new Cluster.ClusterClient(new InProcessCallInvoker(member, Eventually.DefaultTimeout));
+        var reply = await cluster.ListQuotasAsync(new ListQuotasRequest(), cancellationToken: TestCancellationToken);
+        return (long)reply.Quotas.Single(quota => quota.Resource == "sessions").Count;
+    }
+
+    /// <summary>Starts a host whose calls would outlast the test if they waited for their timeout.</summary>
+    private Task<IHost> StartPatientHostAsync() =>
+        _hosts.StartHostAsync(configure: options => options.Timeout = TimeSpan.FromMinutes(10));
+
+    private async Task<IHost> RestartAsync(IHost host)
+    {
+        await host.StopAsync(TestCancellationToken);
+        await ((IAsyncDisposable)host).DisposeAsync();
+        return await _hosts.StartHostAsync();
+    }
+}

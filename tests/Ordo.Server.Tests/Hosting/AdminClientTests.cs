@@ -1,0 +1,94 @@
+using Ordo.Client;
+
+namespace Ordo.Server.Tests.Hosting;
+
+/// <summary>The administrative operations that need several members or credentials.</summary>
+public sealed class AdminClientTests
+{
+    private static readonly UserPermissions ClusterAdmin = new() { Admin = [""] };
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Client_of_a_follower_finds_the_leader()
+    {
+        await using var cluster = new TestCluster(3);
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(cluster.StartMemberAsync));
+        await using var observer = CreateClient(cluster, memberId: 1);
+        await observer.GetSequence("a").NextAsync(Token);
+        var leader = (await observer.DescribeClusterAsync(Token)).LeaderId!.Value;
+        var follower = (leader % 3) + 1;
+
+        await using var first = CreateClient(cluster, follower);
+        Assert.Equal(follower, await first.Admin.TransferLeaderAsync(follower, Token));
+
+        var removed = (follower % 3) + 1;
+        await using var second = CreateClient(cluster, leader);
+        await second.Admin.RemoveMemberAsync(removed, Token);
+        Assert.DoesNotContain((await second.DescribeClusterAsync(Token)).Members, member => member.Id == removed);
+    }
+
+    [Fact]
+    public async Task Token_works_from_grant_until_revocation()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        var (bossToken, shopToken) = (OrdoAdmin.GenerateToken(), OrdoAdmin.GenerateToken());
+        await using var anonymous = CreateClient(cluster, memberId: 1);
+        await anonymous.Admin.GrantAsync("boss", ClusterAdmin, bossToken, cancellationToken: Token);
+
+        await using var boss = CreateClient(cluster, memberId: 1, bossToken);
+        var user = await boss.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, shopToken, 10, Token);
+        Assert.Equal((true, "shop.", 10), (user.HasToken, user.Permissions.Write.Single(), user.QuotaPercent));
+        Assert.Equal(["boss", "shop"], (await boss.Admin.ListUsersAsync(Token)).Select(listed => listed.Name));
+
+        await using var shop = CreateClient(cluster, memberId: 1, shopToken);
+        Assert.Equal(1, await shop.GetSequence("shop.orders").NextAsync(Token));
+        var denial = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            shop.Admin.BackupAsync(Stream.Null, cancellationToken: Token)
+        );
+        Assert.Equal(OrdoErrorCode.Forbidden, denial.ErrorCode);
+
+        await boss.Admin.RevokeAsync("shop", Token);
+        denial = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            shop.GetSequence("shop.orders").GetAsync(cancellationToken: Token)
+        );
+        Assert.Equal(OrdoErrorCode.Unauthenticated, denial.ErrorCode);
+    }
+
+    [Fact]
+    public async Task Client_without_sessions_writes_and_leaves_no_session()
+    {
+        await using var cluster = new TestCluster(1);
+        await cluster.StartMemberAsync(1);
+        await using var client = CreateClient(cluster, memberId: 1, useSessions: false);
+        var invoices = client.GetSequence("invoices");
+        await invoices.CreateAsync(new NumberFormat("I-{id}"), Token);
+
+        var numbers = await invoices.NextAsync(new DateOnly(2026, 12, 31), "key", count: 2, Token);
+        Assert.Equal(["I-1", "I-2"], numbers.FormattedNumbers);
+        Assert.Equal(new IdRange(1, 3), await client.GetSequence("a").NextAsync(3, Token));
+        Assert.Equal(1, await client.GetTopic("news").PublishAsync("text", cancellationToken: Token));
+        Assert.Equal(
+            0,
+            (await client.Admin.ListQuotasAsync(Token)).Single(quota => quota.Resource == "sessions").Count
+        );
+    }
+
+    private static OrdoClient CreateClient(
+        TestCluster cluster,
+        int memberId,
+        string? token = null,
+        bool useSessions = true
+    ) =>
+        new(
+            new OrdoClientOptions
+            {
+                Endpoints = { $"127.0.0.1:{cluster.MemberConfigEntries[memberId - 1].ApiPort}" },
+                Token = token,
+                UseSessions = useSessions,
+                Timeout = Eventually.DefaultTimeout,
+                StallTimeout = Eventually.DefaultTimeout,
+            }
+        );
+}

@@ -1,0 +1,184 @@
+using System.Net;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Ordo.Server.Http;
+using Ordo.Server.Operations;
+using Ordo.Server.Tests.Hosting;
+
+namespace Ordo.Server.Tests.Http;
+
+/// <summary>
+/// Checks that hold for every route. The routes and their parameters come from the OpenAPI document.
+/// </summary>
+public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
+{
+    private readonly TestApiClient _api = member.Api;
+
+    [Fact]
+    public void Every_route_calls_an_operation() =>
+        Assert.All(GetApiEndpoints(), endpoint =>
+            Assert.NotEmpty(endpoint.Metadata.GetRequiredMetadata<RestRoute>().Operations)
+        );
+
+    [Fact]
+    public void Every_operation_has_a_route()
+    {
+        // These operations offer another form of a feature that does have a route.
+        var equivalents = new Dictionary<Operation, Operation>
+        {
+            [SequenceOperations.NextStream] = SequenceOperations.Next, // Batches requests on a duplex stream.
+            [MessageOperations.PublishStream] = MessageOperations.Publish, // Likewise.
+            [SequenceOperations.GetKey] = SequenceOperations.DescribeKey, // Fails for a voided number.
+            [CheckpointOperations.LoadCheckpoint] = CheckpointOperations.DownloadCheckpoint, // Returns one part.
+        };
+        var routed = GetApiEndpoints()
+            .SelectMany(endpoint => endpoint.Metadata.GetRequiredMetadata<RestRoute>().Operations);
+        Assert.Equal(
+            OperationCatalog
+                .All.Select(operation => equivalents.GetValueOrDefault(operation, operation).Path)
+                .Distinct()
+                .Order(),
+            routed.Select(operation => operation.Path).Distinct().Order()
+        );
+    }
+
+    [Theory]
+    [InlineData("""{"above":null}""")]
+    [InlineData("""{"above":[]}""")]
+    [InlineData("""{"allowNew":false}""")]
+    [InlineData("""{"neverUsed":null}""")]
+    public async Task A_release_without_a_value_is_not_taken_for_a_release_of_everything(string body) =>
+        Assert.Equal("invalid", (await _api.SendAsync("POST", "/v1/cluster/release", body)).ErrorCode);
+
+    [Fact]
+    public async Task A_cluster_that_was_never_restored_has_no_fences() =>
+        Assert.Equal("""{"fences":[],"newNames":null}""", (await _api.GetAsync("/v1/cluster/fences")).BodyText);
+
+    [Fact]
+    public async Task Operations_reject_an_undeclared_query_parameter()
+    {
+        await foreach (var (method, path, queryParameters, _) in GetOpenApiOperationsAsync())
+        {
+            var response = await _api.SendAsync(method, $"{path}?cuont=5");
+            if (path == "/v1/cluster")
+            {
+                Assert.Equal(HttpStatusCode.OK, response.Status); // It answers always.
+                continue;
+            }
+
+            var allowed = queryParameters.Count == 0 ? "none" : string.Join(", ", queryParameters);
+            AssertBadRequest(response, $"Unknown query parameter 'cuont'. Allowed parameters: {allowed}.");
+        }
+    }
+
+    [Fact]
+    public async Task Operations_reject_a_duplicate_query_parameter()
+    {
+        await foreach (var (method, path, queryParameters, _) in GetOpenApiOperationsAsync())
+        {
+            foreach (var name in queryParameters)
+            {
+                var response = await _api.SendAsync(method, $"{path}?{name}=2&{name}=3");
+                AssertBadRequest(response, $"The query parameter '{name}' is repeated. Send it once.");
+            }
+        }
+    }
+
+    [Fact]
+    public async Task Writes_without_idempotency_key_support_reject_the_header()
+    {
+        await foreach (var (method, path, _, acceptsIdempotencyKey) in GetOpenApiOperationsAsync())
+        {
+            var response = await _api.SendAsync(method, path, headers: ("Idempotency-Key", "k"));
+            if (acceptsIdempotencyKey || method == "GET")
+            {
+                Assert.DoesNotContain("Idempotency-Key", response.BodyText, StringComparison.Ordinal);
+            }
+            else
+            {
+                AssertBadRequest(response, "This request does not support an Idempotency-Key. Send it without one.");
+            }
+        }
+    }
+
+    [Theory]
+    [InlineData("?cuont=5", "Unknown query parameter 'cuont'. Allowed parameters: count, create, date.")]
+    [InlineData("?count=2&Creat=false", "Unknown query parameter 'Creat'. Allowed parameters: count, create, date.")]
+    [InlineData("?count=2&COUNT=3", "The query parameter 'COUNT' is repeated. Send it once.")]
+    [InlineData("?=1", "Unknown query parameter ''. Allowed parameters: count, create, date.")]
+    [InlineData("?%01%22", "Unknown query parameter '\u0001\"'. Allowed parameters: count, create, date.")]
+    public async Task Rejected_request_has_no_effect(string query, string detail)
+    {
+        AssertBadRequest(await _api.PostAsync($"/v1/sequences/untouched/next{query}"), detail);
+        Assert.Equal(HttpStatusCode.NotFound, (await _api.GetAsync("/v1/sequences/untouched")).Status);
+    }
+
+    [Theory]
+    [InlineData("?")]
+    [InlineData("?count=1")]
+    [InlineData("?&count=1&")]
+    [InlineData("?%63ount=1&create=true")]
+    public async Task Accepts_declared_query_parameters(string query)
+    {
+        Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"/v1/sequences/declared/next{query}")).Status);
+    }
+
+    [Theory]
+    [InlineData("/health/live?x=1")]
+    [InlineData("/metrics?x=1")]
+    [InlineData("/?x=1")]
+    public async Task Monitoring_endpoints_ignore_unknown_query_parameters(string path) =>
+        Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync(path)).Status);
+
+    /// <summary>
+    /// The operations below /v1 with values in their paths: the parameters that each declares in its query, and whether
+    /// it takes a key.
+    /// </summary>
+    private async IAsyncEnumerable<(
+        string Method,
+        string Path,
+        IReadOnlyList<string> QueryParameters,
+        bool AcceptsIdempotencyKey
+    )> GetOpenApiOperationsAsync()
+    {
+        foreach (var (path, operations) in (await _api.GetAsync("/openapi/v1.json")).BodyJson["paths"]!.AsObject())
+        {
+            foreach (var (method, operation) in operations!.AsObject())
+            {
+                var declared = operation!
+                    ["parameters"]
+                    ?.AsArray()
+                    .Select(parameter => ((string)parameter!["in"]!, (string)parameter["name"]!))
+                    .ToList()
+                    ?? [];
+                if (path.StartsWith("/v1/", StringComparison.Ordinal))
+                {
+                    yield return (
+                        method.ToUpperInvariant(),
+                        path.Replace("{name}", "a", StringComparison.Ordinal)
+                            .Replace("{key}", "k", StringComparison.Ordinal)
+                            .Replace("{id}", "1", StringComparison.Ordinal),
+                        [
+                            .. declared
+                                .Where(parameter => parameter.Item1 == "query")
+                                .Select(parameter => parameter.Item2),
+                        ],
+                        declared.Contains(("header", "Idempotency-Key"))
+                    );
+                }
+            }
+        }
+    }
+
+    private IEnumerable<RouteEndpoint> GetApiEndpoints() =>
+        member
+            .Services.GetRequiredService<EndpointDataSource>()
+            .Endpoints.OfType<RouteEndpoint>()
+            .Where(endpoint => endpoint.RoutePattern.RawText!.StartsWith("/v1/", StringComparison.Ordinal));
+
+    private static void AssertBadRequest(TestHttpResponse response, string detail) =>
+        Assert.Equal(
+            (HttpStatusCode.BadRequest, "invalid", detail),
+            (response.Status, response.ErrorCode, (string?)response.BodyJson["detail"])
+        );
+}

@@ -1,0 +1,54 @@
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+using Ordo.Client;
+using Ordo.Server.Operations;
+
+namespace Ordo.Server.Tests.Operations;
+
+public sealed class ClientCoverageTests
+{
+    /// <summary>The rpcs that the client does not need, and the rpc that it uses for the same purpose.</summary>
+    private static readonly Dictionary<string, string> Equivalents = new()
+    {
+        // The same stream under a second name.
+        ["Topics.PublishStream"] = "Sequences.NextStream",
+
+        // Loading part by part lets a download continue at another member.
+        ["Topics.DownloadCheckpoint"] = "Topics.LoadCheckpoint",
+    };
+
+    [Fact]
+    public void Client_calls_every_operation_or_its_equivalent()
+    {
+        var called = FindCalledRpcs();
+        var unused = OperationCatalog
+            .All.Select(operation => $"{operation.Rpc.Service.Name}.{operation.Rpc.Name}")
+            .Except(called);
+        Assert.Equal(Equivalents.Keys.Order(StringComparer.Ordinal), unused.Order(StringComparer.Ordinal));
+        Assert.All(Equivalents.Values, equivalent => Assert.Contains(equivalent, called));
+    }
+
+    /// <summary>Lists the methods of generated stubs that the compiled client refers to, as "Service.Method".</summary>
+    private static HashSet<string> FindCalledRpcs()
+    {
+        using var assembly = new PEReader(File.OpenRead(typeof(OrdoClient).Assembly.Location));
+        var metadata = assembly.GetMetadataReader();
+        var rpcs = new HashSet<string>();
+        foreach (var member in metadata.MemberReferences.Select(metadata.GetMemberReference))
+        {
+            if (member.Parent.Kind != HandleKind.TypeReference)
+            {
+                continue;
+            }
+
+            var type = metadata.GetString(metadata.GetTypeReference((TypeReferenceHandle)member.Parent).Name);
+            if (type.EndsWith("Client", StringComparison.Ordinal))
+            {
+                var method = metadata.GetString(member.Name).Replace("Async", "", StringComparison.Ordinal);
+                rpcs.Add($"{type[..^"Client".Length]}.{method}");
+            }
+        }
+
+        return rpcs;
+    }
+}

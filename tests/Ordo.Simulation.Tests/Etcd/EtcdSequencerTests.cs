@@ -1,0 +1,141 @@
+using Ordo.Primitives;
+using Ordo.Raft;
+using Ordo.Replication;
+using Ordo.StateMachine;
+
+namespace Ordo.Server.Backends.Etcd.Tests;
+
+/// <summary>
+/// What the simulator's worlds do not bring about: copies of a member, and strangers below the prefix.
+/// </summary>
+public sealed class EtcdSequencerTests
+{
+    private const ulong DefaultIncarnation = 5;
+
+    private static readonly MemberId LocalMemberId = new(1);
+    private static readonly Instant Now = new(1);
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(3)]
+    public void Cloned_process_stops_on_a_batch_written_by_the_original(int commandsInFlight)
+    {
+        var (original, copy) = (CreateSequencer(), CreateSequencer());
+        var first = ForwardCommandsAndBuildEtcdBatch(original, "invoices", commands: 2);
+        if (commandsInFlight > 0)
+        {
+            Assert.NotEqual(
+                first.RelativeKey,
+                ForwardCommandsAndBuildEtcdBatch(copy, "orders", commandsInFlight).RelativeKey
+            ); // So neither overwrites the other.
+        }
+
+        Assert.Contains(
+            "Another process writes to etcd as member 1",
+            Assert.Throws<MemberInvariantException>(() => copy.AppendBatches([first], Now)).Message,
+            StringComparison.Ordinal
+        );
+        Assert.Empty(copy.InputsForMember);
+        original.AppendBatches([first], Now);
+        Assert.Equal(
+            2,
+            Assert.IsType<EtcdInput.EntriesCommitted>(Assert.Single(original.InputsForMember)).Entries.Length
+        );
+    }
+
+    [Fact]
+    public void Newer_incarnation_stops_the_older_one_but_not_vice_versa()
+    {
+        var (earlier, later) = (CreateSequencer(), CreateSequencer(DefaultIncarnation + 1));
+        later.AppendBatches([ForwardCommandsAndBuildEtcdBatch(earlier, "invoices", commands: 1)], Now);
+        Assert.Throws<MemberInvariantException>(() =>
+            earlier.AppendBatches(
+                [ForwardCommandsAndBuildEtcdBatch(later, "invoices", commands: 1, DefaultIncarnation + 1)],
+                Now
+            )
+        );
+    }
+
+    [Fact]
+    public void Rejects_a_batch_whose_value_was_modified()
+    {
+        var sequencer = CreateSequencer();
+        var changed = ForwardCommandsAndBuildEtcdBatch(sequencer, "invoices", commands: 1) with
+        {
+            Value = ForwardCommandsAndBuildEtcdBatch(CreateSequencer(), "orders", commands: 1).Value,
+        };
+        Assert.Contains(
+            "was not written by this version of Ordo",
+            Assert.Throws<MemberInvariantException>(() => sequencer.AppendBatches([changed], Now)).Message,
+            StringComparison.Ordinal
+        );
+    }
+
+    [Fact]
+    public void Reports_a_member_as_lagging_until_it_acknowledges_the_backlog()
+    {
+        var sequencer = CreateSequencer(DefaultIncarnation + 1);
+        for (var revision = 10; revision < 13; revision++)
+        {
+            Assert.False(sequencer.IsMemberLagging);
+            sequencer.AppendBatches(
+                [
+                    ForwardCommandsAndBuildEtcdBatch(CreateSequencer(), "invoices", commands: 30_000) with
+                    {
+                        CreateRevision = revision,
+                    },
+                ],
+                Now
+            );
+        }
+
+        Assert.True(sequencer.IsMemberLagging);
+        var firstBatch = (EtcdInput.EntriesCommitted)sequencer.InputsForMember[0];
+        sequencer.HandleRequest(new EtcdRequest.AcknowledgeEntries(firstBatch.Entries[^1].Index));
+        Assert.False(sequencer.IsMemberLagging);
+    }
+
+    private static EtcdSequencer CreateSequencer(ulong incarnation = DefaultIncarnation)
+    {
+        var sequencer = new EtcdSequencer(
+            LocalMemberId,
+            new RecoveredState(
+                RaftRecoveredState.Empty,
+                new OrdoState(),
+                new IncarnationRecord(incarnation, RecordNumber: 1),
+                MemberMetadata.Empty
+            )
+        );
+        sequencer.ClusterClock.RecordObservedClusterTime(1000, Now, Now);
+        return sequencer;
+    }
+
+    /// <summary>The first batch of a start, as etcd holds it.</summary>
+    private static EtcdKeyValue ForwardCommandsAndBuildEtcdBatch(
+        EtcdSequencer sequencer,
+        string sequence,
+        int commands,
+        ulong incarnation = DefaultIncarnation
+    )
+    {
+        sequencer.HandleRequest(
+            new EtcdRequest.Propose(FirstCommandNumber: 1, [.. Enumerable.Range(1, commands).Select(EncodeCommand)])
+        );
+        var (name, value) = sequencer.DequeueBatchToPut(Now)!.Value;
+        return new EtcdKeyValue(name, CreateRevision: 10, ModRevision: 10, value);
+
+        ReadOnlyMemory<byte> EncodeCommand(int number)
+        {
+            var writer = new ByteWriter();
+            CommandCodec.Encode(
+                writer,
+                new Origin(LocalMemberId, incarnation, (ulong)number),
+                timeMs: 0,
+                sessionRequestId: null,
+                new NextIdsCommand(sequence)
+            );
+            return writer.WrittenMemory;
+        }
+    }
+}

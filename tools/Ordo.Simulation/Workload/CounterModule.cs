@@ -1,0 +1,108 @@
+using Ordo.Primitives;
+using Ordo.StateMachine;
+
+namespace Ordo.Simulation;
+
+/// <summary>A module that exists only in tests and in the simulator. It holds one counter.</summary>
+/// <remarks>
+/// Its command requires feature level 2, which no product feature does yet, so it keeps rolling upgrades tested. It is
+/// also the smallest example of a module: it has a command, a payload, an event, a view and a snapshot section.
+/// </remarks>
+internal sealed class CounterModule(ModuleServices services) : StateModule, ICounterView
+{
+    public const int RequiredFeatureLevel = 2;
+
+    private const byte CounterRecordKind = 1;
+
+    /// <summary>The modules of the product, and this one.</summary>
+    public static ModuleSet Modules { get; } =
+        OrdoModules.Default.With(RequiredFeatureLevel, services => new CounterModule(services));
+
+    public override string SectionName => "counter";
+
+    public long Value { get; private set; }
+
+    public override void Register(ModuleRegistry registry)
+    {
+        registry.AddCommand(IncrementCounterCommand.Definition, Increment);
+        registry.AddResults(CounterValue.Definition);
+        registry.AddView<ICounterView>(this);
+    }
+
+    public override void CaptureSnapshot(ICollection<ISnapshotPart> parts) =>
+        parts.Add(new RowsSnapshotPart<CounterRow>(Value == 0 ? [] : [new CounterRow(Value)]));
+
+    public override bool TryLoadRecord(
+        byte kind,
+        ref ByteReader fields,
+        ReadOnlySpan<byte> record,
+        CommandContext context
+    )
+    {
+        var value = fields.ReadVarInt64();
+        if (kind != CounterRecordKind || !fields.IsFullyConsumed || value <= 0 || Value != 0)
+        {
+            return false;
+        }
+
+        SetValue(value);
+        return true;
+    }
+
+    private CommandResult Increment(IncrementCounterCommand command, CommandContext context)
+    {
+        SetValue(Value + 1);
+        context.Emit(new CounterIncremented(Value));
+        return CommandResult.Ok(new CounterValue(Value));
+    }
+
+    private void SetValue(long value)
+    {
+        if (Value > 0)
+        {
+            services.ContentHash.Remove(new CounterRow(Value));
+        }
+
+        Value = value;
+        services.ContentHash.Add(new CounterRow(value));
+    }
+
+    private readonly record struct CounterRow(long Value) : IStateRecord
+    {
+        public void WriteTo(ByteWriter writer)
+        {
+            writer.WriteByte(CounterRecordKind);
+            writer.WriteVarInt64(Value);
+        }
+    }
+}
+
+internal interface ICounterView
+{
+    long Value { get; }
+}
+
+internal sealed record IncrementCounterCommand : Command
+{
+    internal static CommandDefinition<IncrementCounterCommand> Definition { get; } =
+        new(kind: 255, Permission.Write, static (_, ref _) => new())
+        {
+            RequiredFeatureLevel = CounterModule.RequiredFeatureLevel,
+        };
+
+    public override string? Validate() => null;
+
+    internal override CommandDefinition GetDefinition() => Definition;
+}
+
+internal sealed record CounterValue(long Value) : ResultPayload
+{
+    internal static ResultDefinition Definition { get; } =
+        new(kind: 255, static (ref reader) => new CounterValue(reader.ReadVarInt64()));
+
+    internal override ResultDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer) => writer.WriteVarInt64(Value);
+}
+
+internal sealed record CounterIncremented(long Value) : StateEvent;
