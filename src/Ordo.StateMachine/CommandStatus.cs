@@ -141,7 +141,7 @@ public enum CommandStatus
     /// <summary>The consumer does not exist.</summary>
     ConsumerNotFound = 83,
 
-    /// <summary>The consumer would move past messages that have not been published yet.</summary>
+    /// <summary>The offset is beyond the end of the topic. The payload is <see cref="NextTopicOffset"/>.</summary>
     OffsetBeyondEnd = 84,
 
     /// <summary>

@@ -247,8 +247,8 @@ internal static class CommandErrors
             ),
             CommandStatus.OffsetBeyondEnd => new(
                 OrdoErrorCode.MessageNotFound,
-                $"Offset {((SetConsumerOffsetCommand)command!).NextOffset} is beyond the end of the topic '{name}'. "
-                    + "Move the consumer no further than the offset that the next message will get."
+                $"The offset is beyond the end of the topic '{name}'. Use at most "
+                    + $"{result.GetPayload<NextTopicOffset>().NextOffset}, which is the offset of the next message."
             ),
             CommandStatus.OffsetMismatch => new(
                 OrdoErrorCode.OffsetMismatch,

@@ -301,7 +301,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
     {
         if (setOffset.NextOffset > topic.LastOffset + 1)
         {
-            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd);
+            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NextTopicOffset(topic.LastOffset + 1));
         }
 
         var currentOffset = topic.NextOffsetByConsumer.GetValueOrDefault(setOffset.ConsumerName);

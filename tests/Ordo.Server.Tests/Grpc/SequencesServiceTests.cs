@@ -411,13 +411,13 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
                 CommandStatus.PeriodClosed => new ClosedPeriod(ClosedAtMs: 0),
                 CommandStatus.NumberVoided => new IssuedIds(1, 1),
                 CommandStatus.NumberAlreadyVoided => new VoidedNumber(1, 0, new NumberTemplate(default, "", 1, "")),
-                CommandStatus.OffsetMismatch => new NextTopicOffset(1),
+                CommandStatus.OffsetMismatch or CommandStatus.OffsetBeyondEnd => new NextTopicOffset(1),
                 _ => null,
             };
             Command command = status switch
             {
                 CommandStatus.UserNotFound => new SetAccessCommand("user", default, []),
-                CommandStatus.ConsumerNotFound or CommandStatus.OffsetBeyondEnd => new SetConsumerOffsetCommand(
+                CommandStatus.ConsumerNotFound => new SetConsumerOffsetCommand(
                     "g:x",
                     "consumer",
                     1

@@ -21,7 +21,7 @@ public sealed record PublishedOffsets(long FirstOffset, long LastOffset, long Ke
         new(reader.ReadVarInt64(), reader.ReadVarInt64(), reader.ReadVarInt64());
 }
 
-/// <summary>The payload of <see cref="CommandStatus.OffsetMismatch"/>.</summary>
+/// <summary>The end of a topic, as reported by a command that was rejected because of its offset.</summary>
 /// <param name="NextOffset">The offset that the next message will get. It is 1 if the topic does not exist.</param>
 public sealed record NextTopicOffset(long NextOffset) : ResultPayload
 {

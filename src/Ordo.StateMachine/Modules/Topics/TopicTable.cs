@@ -277,7 +277,10 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         if (request.NextOffset > topic.Messages.NextOffset)
         {
-            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd);
+            return CommandResult.FromStatus(
+                CommandStatus.OffsetBeyondEnd,
+                new NextTopicOffset(topic.Messages.NextOffset)
+            );
         }
 
         var name = request.ConsumerName;
