@@ -111,6 +111,7 @@ public sealed class BadInputTests
             "topic read",
             "topic move",
             "topic skip",
+            "topic trim",
             "cluster",
             "cluster status",
             "wal",

@@ -113,6 +113,23 @@ public sealed class TopicCommandTests
     }
 
     [Fact]
+    public async Task Trim_removes_old_messages_and_fails_if_replicas_need_them()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        (await cluster.RunOrdoWithInputAsync("a\nb\nc", "topic", "publish", "orders")).AssertSuccess();
+        Assert.Equal(
+            ["orders starts at offset 3"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "trim", "orders", "--before", "3")
+        );
+        (await cluster.RunOrdoAsync("topic", "trim", "orders")).AssertFailedWithOneErrorLine(2, "--before");
+
+        await cluster.RunOrdoAndGetOutputAsync("topic", "set", "orders", "--require-checkpoint");
+        var incomplete = await cluster.RunOrdoAsync("topic", "trim", "orders", "--before", "4");
+        Assert.Equal(1, incomplete.ExitCode);
+        Assert.Equal(["3\tc"], await cluster.RunOrdoAndGetOutputAsync("topic", "read", "orders"));
+    }
+
+    [Fact]
     public async Task Follow_waits_for_the_topic_and_its_cursor_is_rejected_after_recreation()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);

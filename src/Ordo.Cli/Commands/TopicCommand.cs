@@ -27,6 +27,7 @@ internal static partial class TopicCommand
             CreateSetCommand(),
             CreateMoveCommand(),
             CreateSkipCommand(),
+            CreateTrimCommand(),
             CreateRemoveCommand(),
         };
 
@@ -217,6 +218,44 @@ internal static partial class TopicCommand
             using var client = await servers.ConnectAsync(parsed);
             await client.GetTopic(parsed.GetRequiredValue(name)).SkipAsync(skipped);
             Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"replicas leave out {skipped}");
+        });
+        return command;
+    }
+
+    private static CliCommand CreateTrimCommand()
+    {
+        var name = CreateNameArgument();
+        var before = CliOptions.IntegerOption("--before", "The offset of the first message to keep.", 1, long.MaxValue);
+        before.HelpName = "OFFSET";
+        before.Required = true;
+        var servers = new ServerOption();
+        var json = CliOptions.JsonOption();
+        var command = new CliCommand(
+            "trim",
+            "Permanently removes the messages before an offset, even if consumers have not read them. "
+                + "Messages that replicas still need are kept.",
+            "ordo topic trim orders --before 1000"
+        )
+        {
+            name,
+            before,
+            servers,
+            json,
+        };
+        command.SetAction(async parsed =>
+        {
+            var offset = parsed.GetRequiredValue(before).GetValueOrDefault();
+            using var client = await servers.ConnectAsync(parsed);
+            var topic = await client.GetTopic(parsed.GetRequiredValue(name)).TrimAsync(offset);
+            var summary = $"{topic.Name} starts at offset {topic.FirstOffset}";
+            Console.Out.WriteLine(parsed.GetValue(json) ? FormatJson(topic) : summary);
+            if (topic.FirstOffset < offset)
+            {
+                throw new CommandException(
+                    $"Offsets {topic.FirstOffset} to {offset - 1} were kept, because replicas may need them. "
+                        + "They can be trimmed once the topic's oldest stored checkpoint covers them."
+                );
+            }
         });
         return command;
     }

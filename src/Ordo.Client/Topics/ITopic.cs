@@ -147,6 +147,20 @@ public interface ITopic
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
     Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default);
 
+    /// <summary>Permanently removes the messages before an offset, even if consumers have not read them.</summary>
+    /// <remarks>
+    /// Like retention, it keeps the messages that replicas need: those after the oldest stored checkpoint, or all of
+    /// them if the topic requires a checkpoint and has none. The call needs the admin permission.
+    /// </remarks>
+    /// <param name="before">The first message to keep, from offset 1 up to the next message to be published.</param>
+    /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
+    /// <returns>The trimmed topic. Its <see cref="TopicInfo.FirstOffset"/> shows what remains.</returns>
+    /// <exception cref="ArgumentException">The offset is below 1.</exception>
+    /// <exception cref="OrdoRejectedException">The topic does not exist, or the offset is beyond its end.</exception>
+    /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
+    Task<TopicInfo> TrimAsync(TopicCursor before, CancellationToken cancellationToken = default);
+
     /// <summary>Reads the offsets, retention and consumers of the topic.</summary>
     /// <param name="readLevel">The consistency of the read.</param>
     /// <param name="cancellationToken">Cancels the read.</param>

@@ -164,6 +164,25 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     public Task<TopicInfo> SetRetentionAsync(TopicRetention retention, CancellationToken cancellationToken = default) =>
         CreateOrSetRetentionAsync(retention, isUpdate: true, cancellationToken);
 
+    public async Task<TopicInfo> TrimAsync(TopicCursor before, CancellationToken cancellationToken = default)
+    {
+        ClientLimits.CheckOffset(before.Offset, min: 1);
+        var reply = await client
+            .WriteInvoker.InvokeWriteAsync(
+                static (member, request, options) => member.TopicsClient.TrimAsync(request, options),
+                new TrimRequest
+                {
+                    Topic = name,
+                    Before = before.Offset,
+                    TopicId = before.TopicId,
+                },
+                static (request, session) => request.Session = session,
+                cancellationToken
+            )
+            .ConfigureAwait(false);
+        return ProtocolMapper.ToTopicInfo(reply);
+    }
+
     public async Task<TopicInfo?> GetAsync(
         ReadLevel readLevel = ReadLevel.Linearizable,
         CancellationToken cancellationToken = default

@@ -41,6 +41,12 @@ internal static class TopicEndpoints
             .WithSummary("Change the retention of a topic")
             .WithDescription("Omitted fields keep their values. Messages may be trimmed immediately.");
         routes
+            .MapPost("/v1/topics/{name}/trim", TrimAsync)
+            .Calls(TopicOperations.Trim)
+            .WithName("trimTopic")
+            .WithSummary("Remove the messages before an offset")
+            .WithDescription("Messages that replicas still need are kept. The field first shows what remains.");
+        routes
             .MapDelete("/v1/topics/{name}", RemoveAsync)
             .Calls(TopicOperations.Remove)
             .WithName("removeTopic")
@@ -97,6 +103,24 @@ internal static class TopicEndpoints
         SessionHeaders session,
         RestCall call
     ) => call.RunAsync(TopicOperations.UpdateRetention, body.Value.ToUpdate(name, session.Request), TopicResponse.From);
+
+    private static Task<JsonResult<TopicResponse>> TrimAsync(
+        string name,
+        [Description("The first message to keep, as a cursor or an offset.")] string before,
+        SessionHeaders session,
+        RestCall call
+    )
+    {
+        var cursor = Cursor.ParseCursorOrOffset(nameof(before), before);
+        var request = new TrimRequest
+        {
+            Topic = name,
+            Before = cursor.Next,
+            TopicId = cursor.TopicId,
+            Session = session.Request,
+        };
+        return call.RunAsync(TopicOperations.Trim, request, TopicResponse.From);
+    }
 
     private static Task<NoContentResult> RemoveAsync(string name, SessionHeaders session, RestCall call) =>
         call.RunAsync(TopicOperations.Remove, new() { Name = name, Session = session.Request });

@@ -30,6 +30,14 @@ internal static class TopicOperations
         Errors = [TopicNotFound],
     };
 
+    public static readonly CommandOperation<TrimRequest, Topic> Trim = new(Topics.Descriptor, nameof(Trim))
+    {
+        ToCommand = request => new TrimTopicCommand(request.Topic, request.Before, request.TopicId),
+        Session = request => request.Session,
+        CompleteReply = (request, _, state) => Find(request.Topic, state),
+        Errors = [TopicNotFound, MessageNotFound],
+    };
+
     public static readonly CommandOperation<RemoveRequest, RemoveReply> Remove = new(Topics.Descriptor, nameof(Remove))
     {
         ToCommand = request => new RemoveTopicCommand(request.Name),

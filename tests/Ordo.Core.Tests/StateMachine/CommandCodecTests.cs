@@ -108,6 +108,7 @@ public sealed class CommandCodecTests
             new SetConsumerOffsetCommand("a", "r", 7, TopicId: 9)
         );
         AssertTopicCommandEncoding("34" + "0161" + "07" + "00", new SkipMessageCommand("a", 7));
+        AssertTopicCommandEncoding("37" + "0161" + "07" + "00", new TrimTopicCommand("a", 7));
         AssertTopicCommandEncoding(
             "35" + "0161" + "0900000000000000" + "01" + "020506",
             new CheckpointPartCommand("a", 9, 1, new byte[] { 5, 6 })

@@ -64,7 +64,7 @@ internal static class CommandGenerators
     }
 
     private static Command NextCommand(SeededRandom random) =>
-        random.Next(24) switch
+        random.Next(25) switch
         {
             0 => new NextIdsCommand(
                 NextName(random),
@@ -172,6 +172,7 @@ internal static class CommandGenerators
                 new Quotas(random.NextInRange(0, 1L << 40), random.NextInRange(0, 1L << 40)),
                 random.NextBool(0.5)
             ),
+            23 => new TrimTopicCommand(NextName(random), NextPositiveInt64(random), random.NextUInt64()),
             _ => new PublishCommand(
                 NextName(random),
                 [

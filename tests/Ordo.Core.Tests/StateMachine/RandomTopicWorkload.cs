@@ -23,8 +23,9 @@ internal sealed class RandomTopicWorkload(ulong seed)
     }
 
     public Command NextCommand() =>
-        _random.Next(42) switch
+        _random.Next(43) switch
         {
+            42 => new TrimTopicCommand(NextName(), PickOffsetNearLastPublished()),
             >= 40 => new SetQuotasCommand(
                 Quotas.Default with
                 {

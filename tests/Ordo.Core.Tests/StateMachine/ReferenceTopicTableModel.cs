@@ -114,6 +114,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
                 );
             case SetConsumerOffsetCommand setOffset:
                 return ExecuteOnTopic(setOffset.TopicName, topic => SetConsumerOffset(topic, setOffset));
+            case TrimTopicCommand trim:
+                return ExecuteOnTopic(trim.TopicName, topic => topic.TrimBefore(trim.BeforeOffset));
             case SkipMessageCommand skip:
                 return ExecuteOnTopic(skip.TopicName, topic =>
                     CommandResult.FromStatus(topic.MarkMessageSkipped(skip.Offset))
@@ -400,6 +402,17 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             }
 
             return trimCount;
+        }
+
+        public CommandResult TrimBefore(long offset)
+        {
+            if (offset > LastOffset + 1)
+            {
+                return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NextTopicOffset(LastOffset + 1));
+            }
+
+            Messages.RemoveAll(message => message.Offset < offset && CanTrimMessage(message));
+            return CommandResult.FromStatus(CommandStatus.Ok);
         }
 
         public CommandStatus MarkMessageSkipped(long offset)

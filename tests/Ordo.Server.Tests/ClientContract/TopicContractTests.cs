@@ -53,6 +53,27 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Trim_stops_at_the_checkpoint_and_rejects_the_cursor_of_another_topic(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"trim-by-hand-{transport}");
+        var messages = Enumerable.Repeat(new NewMessage("a"u8.ToArray()), 5).ToList();
+        await topic.PublishAsync(messages, cancellationToken: TestCancellationToken);
+
+        var trimmed = await topic.TrimAsync(2, TestCancellationToken);
+        Assert.Equal((2, 5), (trimmed.FirstOffset, trimmed.LastOffset));
+        Assert.Equal(2, (await topic.TrimAsync(1, TestCancellationToken)).FirstOffset);
+
+        var rejected = await Assert.ThrowsAsync<OrdoRejectedException>(() =>
+            topic.TrimAsync(new TopicCursor(6, trimmed.Id + 1), TestCancellationToken)
+        );
+        Assert.Equal(OrdoErrorCode.TopicNotFound, rejected.ErrorCode);
+
+        await topic.SaveCheckpointAsync(new TopicCheckpoint(3, new byte[] { 1 }, trimmed.Id), TestCancellationToken);
+        Assert.Equal(4, (await topic.TrimAsync(6, TestCancellationToken)).FirstOffset);
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Topic_can_be_created_updated_listed_and_removed(Transport transport)
     {
         var client = clients.GetClient(transport);

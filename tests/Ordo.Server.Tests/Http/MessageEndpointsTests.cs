@@ -285,6 +285,18 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
     }
 
     [Fact]
+    public async Task Trim_needs_an_offset_within_the_topic()
+    {
+        const string Path = "/v1/topics/trim-by-hand/trim";
+        await PublishNumberedMessagesAsync("trim-by-hand", 3);
+        Assert.Equal("invalid", (await _api.PostAsync(Path)).ErrorCode);
+        Assert.Equal("invalid", (await _api.PostAsync($"{Path}?before=0")).ErrorCode);
+        Assert.Equal("message-not-found", (await _api.PostAsync($"{Path}?before=5")).ErrorCode);
+        Assert.Equal(HttpStatusCode.OK, (await _api.PostAsync($"{Path}?before=4")).Status);
+        Assert.Equal("offset-out-of-range", (await _api.GetAsync("/v1/topics/trim-by-hand/messages?from=3")).ErrorCode);
+    }
+
+    [Fact]
     public async Task A_message_can_be_skipped_for_replicas()
     {
         await PublishNumberedMessagesAsync("skipped", 1);

@@ -82,6 +82,7 @@ internal sealed class CommandGenerator
                 AllowRewind: _random.NextBool(0.3)
             )),
             (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new SkipMessageCommand(name, last))),
+            (1, state => GenerateCommandNearTopicEnd(state, (name, last) => new TrimTopicCommand(name, last))),
             (3, _ => new CheckpointPartCommand(
                 PickTopicName(),
                 UploadId: 1,

@@ -153,6 +153,28 @@ public sealed record RemoveTopicCommand(string TopicName) : TopicCommand(TopicNa
     internal override CommandDefinition GetDefinition() => Definition;
 }
 
+/// <summary>Trims the messages before an offset, except those that replicas still need.</summary>
+/// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
+public sealed record TrimTopicCommand(string TopicName, long BeforeOffset, ulong TopicId = 0) : TopicCommand(TopicName)
+{
+    internal static CommandDefinition<TrimTopicCommand> Definition { get; } =
+        new(kind: 55, Permission.Admin, static (name, ref reader) =>
+            new(name, (long)reader.ReadVarUInt64(), reader.ReadVarUInt64())
+        );
+
+    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? TopicRules.ValidateOffset(BeforeOffset);
+
+    public override IEnumerable<(string Name, object Value)> DescribeFields() => [("before", BeforeOffset)];
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        writer.WriteVarUInt64((ulong)BeforeOffset);
+        writer.WriteVarUInt64(TopicId);
+    }
+}
+
 /// <summary>Stores the offset that a consumer reads next. The offset 0 removes the consumer.</summary>
 /// <param name="AllowRewind">Whether the offset may decrease. A late acknowledgment must not move it back.</param>
 /// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>

@@ -52,6 +52,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         registry.AddInPlaceCommand(PublishCommand.Definition, Publish);
         registry.AddCommand(SetTopicCommand.Definition, CreateOrUpdate);
         registry.AddCommand(RemoveTopicCommand.Definition, Remove);
+        registry.AddCommand(TrimTopicCommand.Definition, Trim);
         registry.AddCommand(SetConsumerOffsetCommand.Definition, SetConsumerOffset);
         registry.AddCommand(SkipMessageCommand.Definition, SkipMessage);
         registry.AddCommand(CheckpointPartCommand.Definition, AddCheckpointPart);
@@ -264,6 +265,25 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
 
         _topics.Remove(topic.Row.Name);
         context.Emit(new TopicRemoved(topic.Row.Name));
+        return CommandResult.Ok();
+    }
+
+    private CommandResult Trim(TrimTopicCommand request, CommandContext context)
+    {
+        if (!TryFindTopic(request.TopicName, request.TopicId, out var topic, out var notFound))
+        {
+            return notFound;
+        }
+
+        var messages = topic.Messages;
+        if (request.BeforeOffset > messages.NextOffset)
+        {
+            return CommandResult.FromStatus(CommandStatus.OffsetBeyondEnd, new NextTopicOffset(messages.NextOffset));
+        }
+
+        // A replica rebuilds its state from a checkpoint and all later messages, so those must remain.
+        var lastOffsetToTrim = Math.Min(request.BeforeOffset - 1, topic.MaxTrimmableOffset);
+        TrimMessages(topic, (int)Math.Max(0, lastOffsetToTrim - messages.FirstOffset + 1));
         return CommandResult.Ok();
     }
 
