@@ -69,12 +69,11 @@ internal static class BenchmarkCommands
                 );
                 using var etcdWorkload = new EtcdPutWorkload(etcd);
                 await etcdWorkload.FindLeaderIndexAsync(stop);
-                var servers = string.Join(',', etcd.Members.Select(server => $"{server.Address}:{server.ApiPort}"));
                 await using var cluster = await TemporaryCluster.StartAsync(
                     Path.Combine(directory.Path, "ordo"),
                     size,
                     stop,
-                    parsed.GetValue(useEtcdBackend) ? servers : null
+                    parsed.GetValue(useEtcdBackend) ? etcd.Endpoints : null
                 );
                 await using var workload = new OrdoWorkload(BenchMember.FromCluster(cluster), idsPerRequest: 1);
                 await BenchmarkComparison.MeasureAndPrintAsync(
@@ -121,6 +120,59 @@ internal static class BenchmarkCommands
                 stop
             );
         });
+    }
+
+    /// <summary>Measures IDs and messages on one log backend, for comparing two builds.</summary>
+    public static CliCommand CreateThroughputCommand()
+    {
+        var useEtcd = new Option<bool>("--etcd-backend") { Description = "Store the log in three etcd servers." };
+        var command = new CliCommand(
+            "throughput",
+            "Measures IDs and 100-byte messages on three members, without other systems for comparison.",
+            $"{CommandLinePrefix} throughput --callers 64,256 --etcd-backend"
+        )
+        {
+            useEtcd,
+        };
+        return BenchCommand.AddBenchmarkOptionsAndAction(
+            command,
+            defaultRounds: 1,
+            (parsed, options, json, stop) => MeasureThroughputAsync(parsed.GetValue(useEtcd), options, json, stop)
+        );
+    }
+
+    private static async Task MeasureThroughputAsync(
+        bool useEtcd,
+        BenchOptions options,
+        bool json,
+        CancellationToken stop
+    )
+    {
+        if (useEtcd)
+        {
+            EtcdCluster.ThrowIfNotInstalled();
+        }
+
+        using var directory = TemporaryDirectory.Create(options.DataDirectory, requireDisk: true);
+        await using var etcd = useEtcd ? await EtcdCluster.StartAsync(directory.Path, 3) : null;
+        await using var cluster = await TemporaryCluster.StartAsync(
+            Path.Combine(directory.Path, "ordo"),
+            3,
+            stop,
+            etcd?.Endpoints
+        );
+        var members = BenchMember.FromCluster(cluster);
+        await using var ids = new OrdoWorkload(members, idsPerRequest: 1);
+        await using var messages = new PublishWorkload(ids, members);
+        await BenchmarkComparison.MeasureAndPrintAsync(
+            options,
+            [
+                new BenchmarkSeries("ids", ids, idsPerRequest: 1),
+                new BenchmarkSeries("messages", messages, idsPerRequest: 1),
+            ],
+            json,
+            stop
+        );
     }
 
     /// <summary>Numbers of documents beside ids.</summary>

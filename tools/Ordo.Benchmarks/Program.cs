@@ -7,6 +7,7 @@ return OrdoProgram.Run(
     args,
     ("embedded", BenchmarkCommands.CreateEmbeddedBenchCommand),
     ("etcd", BenchmarkCommands.CreateEtcdComparisonCommand),
+    ("throughput", BenchmarkCommands.CreateThroughputCommand),
     ("restart", BenchmarkCommands.CreateRestartBenchCommand),
     ("members", BenchmarkCommands.CreateMembershipChangeBenchCommand),
     ("files-failover", FileServerFailoverBench.CreateCommand),

@@ -37,6 +37,9 @@ internal sealed class EtcdCluster : IAsyncDisposable
     /// <summary>Where the members are; clients connect to the API ports.</summary>
     public IReadOnlyList<ClusterFileMember> Members { get; }
 
+    /// <summary>The client endpoints, separated by commas.</summary>
+    public string Endpoints => string.Join(',', Members.Select(server => $"{server.Address}:{server.ApiPort}"));
+
     /// <summary>The processes of the members.</summary>
     public IReadOnlyList<int> EtcdProcessIds => _etcdProcessIds;
 
