@@ -10,15 +10,11 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli;
 
-/// <summary>From arguments to an exit code: 0 for success, 1 for a failure, 2 for a call that makes no sense.</summary>
-/// <remarks>
-/// Results are on standard output; everything else, such as the one line of a failure, is on standard error.
-/// </remarks>
+/// <summary>Runs the CLI. The exit code is 0 for success, 1 for a failure and 2 for a usage error.</summary>
+/// <remarks>Results go to standard output. Errors and all other messages go to standard error.</remarks>
 internal static class OrdoProgram
 {
-    /// <summary>
-    /// The verbs in the order of the help text. Only the one that is called is built, or all to list them.
-    /// </summary>
+    /// <summary>The commands in the order of the help text. To start quickly, only the invoked one is built.</summary>
     private static readonly (string Name, Func<CliCommand> Create)[] CommandFactories =
     [
         ("up", UpCommand.Create),
@@ -40,7 +36,7 @@ internal static class OrdoProgram
         ("completion", ShellCompletionCommand.Create),
     ];
 
-    /// <summary>Runs the verb that the arguments name: one of these, or of those that another program adds.</summary>
+    /// <summary>Runs the built-in or extra command that the arguments name.</summary>
     public static int Run(string[] args, params (string Name, Func<CliCommand> Create)[] extraCommands)
     {
         StandardOutput.InstallAsConsoleOut();
@@ -54,7 +50,7 @@ internal static class OrdoProgram
         WarnAboutUnknownEnvironmentVariables(args);
         try
         {
-            // Verbs that run for long handle signals themselves; the others end by the signal.
+            // Long-running commands handle signals themselves. A signal terminates the others immediately.
             return parsed.Invoke(
                 new InvocationConfiguration { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null }
             );
@@ -103,7 +99,7 @@ internal static class OrdoProgram
 
     private static RootCommand CreateRootCommand(string[] args, (string Name, Func<CliCommand> Create)[] commands)
     {
-        var root = new RootCommand("Ordo puts the same things in the same order on every server.");
+        var root = new RootCommand("Ordo is a distributed sequencer and coordination service.");
         root.Directives.Clear();
         root.Directives.Add(new SuggestDirective());
         var isKnownCommand = args.Length > 0 && Array.Exists(commands, command => command.Name == args[0]);
@@ -120,7 +116,7 @@ internal static class OrdoProgram
         return root;
     }
 
-    /// <summary>Turns what is wrong with a call into one line that says what to do.</summary>
+    /// <summary>Formats a usage error as one line that refers to the help.</summary>
     private static string FormatUsageError(ParseResult parsed)
     {
         var path = GetCommandPath(parsed.CommandResult);
@@ -130,7 +126,7 @@ internal static class OrdoProgram
             error =
                 parsed.UnmatchedTokens.Count > 0
                     ? $"there is no '{path} {parsed.UnmatchedTokens[0]}'"
-                    : "a verb is missing";
+                    : "a command is missing";
         }
 
         return $"{error.ReplaceLineEndings(" ").TrimEnd('.')}; see '{path} --help'.";

@@ -1,12 +1,12 @@
 namespace Ordo.Client;
 
-/// <summary>What requests may hold (docs/GUARANTEES.md): checked before anything is sent.</summary>
+/// <summary>Validates arguments against the cluster's limits before a request is sent.</summary>
 internal static class ClientLimits
 {
-    /// <summary>The sequences of one page of a list, which is what members give when nothing is said.</summary>
+    /// <summary>The default page size of a member's list responses. A shorter page is the last one.</summary>
     public const int ListPageSize = 1000;
 
-    /// <summary>The bytes of one part of a checkpoint.</summary>
+    /// <summary>The size of the parts in which a checkpoint is uploaded.</summary>
     public const int CheckpointPartBytes = 512 * 1024;
 
     private const int MaxFormattedNumbersPerRequest = 1000;
@@ -32,7 +32,8 @@ internal static class ClientLimits
         if (name.Length is 0 or > MaxNameLength || name.AsSpan().ContainsAnyExcept(AllowedNameCharacters))
         {
             throw new ArgumentException(
-                $"'{TruncateForErrorMessage(name)}' is no name of a {kind}; allowed: 1 to {MaxNameLength} characters out of A-Z a-z 0-9 . _ : -",
+                $"Invalid {kind} name '{TruncateForErrorMessage(name)}'. "
+                    + $"Use 1 to {MaxNameLength} characters: letters, digits, '.', '_', ':' or '-'.",
                 nameof(name)
             );
         }
@@ -49,7 +50,8 @@ internal static class ClientLimits
         )
         {
             throw new ArgumentException(
-                $"'{TruncateForErrorMessage(idempotencyKey)}' is no key; allowed: 1 to {MaxIdempotencyKeyLength} visible ASCII characters, no space.",
+                $"Invalid idempotency key '{TruncateForErrorMessage(idempotencyKey)}'. "
+                    + $"Use 1 to {MaxIdempotencyKeyLength} visible ASCII characters, without spaces.",
                 nameof(idempotencyKey)
             );
         }
@@ -61,7 +63,7 @@ internal static class ClientLimits
         {
             throw new ArgumentOutOfRangeException(
                 nameof(count),
-                $"The count is {count}; allowed: 1 to {MaxIdsPerRequest}."
+                $"Invalid count {count}. Request 1 to {MaxIdsPerRequest} IDs."
             );
         }
     }
@@ -72,7 +74,7 @@ internal static class ClientLimits
         {
             throw new ArgumentOutOfRangeException(
                 nameof(date),
-                $"The date is {date:O}; allowed: {MinDocumentDate:O} to {MaxDocumentDate:O}."
+                $"Invalid document date {date:O}. Use a date from {MinDocumentDate:O} to {MaxDocumentDate:O}."
             );
         }
 
@@ -80,7 +82,7 @@ internal static class ClientLimits
         {
             throw new ArgumentOutOfRangeException(
                 nameof(count),
-                $"The count is {count}; allowed: 1 to {MaxFormattedNumbersPerRequest} where each number has a text."
+                $"Invalid count {count}. Request 1 to {MaxFormattedNumbersPerRequest} formatted numbers."
             );
         }
     }
@@ -89,18 +91,12 @@ internal static class ClientLimits
     {
         if (start < 0)
         {
-            throw new ArgumentOutOfRangeException(
-                nameof(start),
-                $"The start is {start}; allowed: 0 to {long.MaxValue}."
-            );
+            throw new ArgumentOutOfRangeException(nameof(start), $"Invalid start {start}. Use 0 to {long.MaxValue}.");
         }
 
         if (step is < 1 or > MaxSequenceStep)
         {
-            throw new ArgumentOutOfRangeException(
-                nameof(step),
-                $"The step is {step}; allowed: 1 to {MaxSequenceStep}."
-            );
+            throw new ArgumentOutOfRangeException(nameof(step), $"Invalid step {step}. Use 1 to {MaxSequenceStep}.");
         }
 
         CheckKeyRetention(keyRetention ?? MaxKeyRetention);
@@ -112,7 +108,7 @@ internal static class ClientLimits
         {
             throw new ArgumentOutOfRangeException(
                 nameof(keyRetention),
-                $"The retention of keys is {keyRetention}; allowed: {MinKeyRetention} to {MaxKeyRetention}."
+                $"Invalid key retention {keyRetention}. Use {MinKeyRetention} to {MaxKeyRetention}."
             );
         }
     }
@@ -125,7 +121,8 @@ internal static class ClientLimits
         )
         {
             throw new ArgumentException(
-                $"'{TruncateForErrorMessage(contentType ?? "")}' is no type; allowed: at most {MaxContentTypeLength} visible ASCII characters.",
+                $"Invalid content type '{TruncateForErrorMessage(contentType ?? "")}'. "
+                    + $"Use at most {MaxContentTypeLength} printable ASCII characters.",
                 nameof(contentType)
             );
         }
@@ -133,7 +130,7 @@ internal static class ClientLimits
         if (data.Length > MaxMessageBytes)
         {
             throw new ArgumentException(
-                $"The message has {data.Length} bytes; allowed: {MaxMessageBytes}.",
+                $"The message is too large ({data.Length} bytes). Publish at most {MaxMessageBytes} bytes.",
                 nameof(data)
             );
         }
@@ -145,7 +142,7 @@ internal static class ClientLimits
         if (messages.Count is < 1 or > MaxMessagesPerBatch)
         {
             throw new ArgumentException(
-                $"There are {messages.Count} messages; allowed: 1 to {MaxMessagesPerBatch} at once.",
+                $"Invalid batch of {messages.Count} messages. Publish 1 to {MaxMessagesPerBatch} messages at a time.",
                 nameof(messages)
             );
         }
@@ -160,7 +157,7 @@ internal static class ClientLimits
         if (bytes > MaxMessageBytes)
         {
             throw new ArgumentException(
-                $"The messages have {bytes} bytes; allowed: {MaxMessageBytes} together.",
+                $"The batch is too large ({bytes} bytes). Publish at most {MaxMessageBytes} bytes at a time.",
                 nameof(messages)
             );
         }
@@ -172,7 +169,7 @@ internal static class ClientLimits
         {
             throw new ArgumentOutOfRangeException(
                 nameof(offset),
-                $"The offset is {offset}; allowed: {min} to {long.MaxValue}."
+                $"Invalid offset {offset}. Use {min} to {long.MaxValue}."
             );
         }
     }
@@ -190,7 +187,7 @@ internal static class ClientLimits
         if (state.Length > MaxCheckpointBytes)
         {
             throw new ArgumentException(
-                $"The state has {state.Length} bytes; allowed: {MaxCheckpointBytes}.",
+                $"The checkpoint is too large ({state.Length} bytes). Save at most {MaxCheckpointBytes} bytes.",
                 nameof(state)
             );
         }

@@ -30,29 +30,31 @@ internal sealed record ClientSettings(
     /// <inheritdoc cref="OrdoClientOptions.UseSessions"/>
     public bool UseSessions { get; init; } = true;
 
-    /// <summary>How long other listed members may take, before the first id, to say which cluster is theirs.</summary>
+    /// <summary>How long the first connection waits for the other endpoints to report their cluster IDs.</summary>
     public TimeSpan ClusterIdCheckTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>
-    /// How long a client that is closed takes to end its sessions; those left end by themselves after a day.
-    /// </summary>
+    /// <summary>How long disposal waits for sessions to close. Sessions that stay open expire after a day.</summary>
     public TimeSpan CloseSessionTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     private readonly long _createdAt = Clock.GetTimestamp();
 
-    /// <summary>The time-out in units of the clock's timestamps.</summary>
+    /// <summary>The call timeout in the units of <see cref="TimeProvider.GetTimestamp"/>.</summary>
     public long CallTimeoutInTimestampTicks { get; } = (long)(CallTimeout.TotalSeconds * Clock.TimestampFrequency);
 
-    /// <summary>The time since the client was made.</summary>
+    /// <summary>The monotonic time that backoffs and the deadlines of unary calls are measured in.</summary>
     public TimeSpan ElapsedSinceCreation => Clock.GetElapsedTime(_createdAt);
 
-    /// <summary>Everything that is wrong with the options, a line each: key, value and what is allowed.</summary>
+    /// <summary>
+    /// Returns one message for each invalid option. Each starts with the option's name, so that the caller can prepend
+    /// the configuration section.
+    /// </summary>
     public static List<string> Validate(OrdoClientOptions options) =>
         [
             .. options
                 .Endpoints.Where(endpoint => !MemberAddress.TryParse(endpoint, out _))
                 .Select(endpoint =>
-                    $"Endpoints has '{endpoint}'; allowed: host:port, http://host:port or https://host:port."
+                    $"Endpoints contains the invalid address '{endpoint}'. "
+                    + "Use host:port, http://host:port or https://host:port."
                 ),
             .. ValidateClientCertificate(options),
             .. ValidateDurationRange(nameof(options.Timeout), options.Timeout, MinTimeout, MaxTimeout),
@@ -119,11 +121,12 @@ internal sealed record ClientSettings(
         {
             return
             [
-                $"Certificate is '{options.Certificate}', CertificateKey '{options.CertificateKey}'; allowed: a certificate in PEM and its key: {failure.Message}",
+                $"Certificate '{options.Certificate}' with CertificateKey '{options.CertificateKey}' cannot be loaded. "
+                    + $"{failure.Message} Specify a certificate and its private key as PEM files.",
             ];
         }
     }
 
     private static string[] ValidateDurationRange(string name, TimeSpan value, TimeSpan min, TimeSpan max) =>
-        value >= min && value <= max ? [] : [$"{name} is {value}; allowed: {min} to {max}."];
+        value >= min && value <= max ? [] : [$"{name} is {value}, which is out of range. Use {min} to {max}."];
 }

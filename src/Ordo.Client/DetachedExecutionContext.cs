@@ -1,8 +1,8 @@
 namespace Ordo.Client;
 
-/// <summary>Starts what lives longer than the call that starts it, outside that call's execution context.</summary>
+/// <summary>Starts background work without the caller's execution context.</summary>
 /// <remarks>
-/// Otherwise the call's traces and its <see cref="AsyncLocal{T}"/> values stay with all that the client does later.
+/// Otherwise, work that outlives a call would keep that call's trace and <see cref="AsyncLocal{T}"/> values.
 /// </remarks>
 internal static class DetachedExecutionContext
 {

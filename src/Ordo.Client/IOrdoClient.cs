@@ -5,6 +5,11 @@ namespace Ordo.Client;
 /// Use one instance for the whole process. It is thread-safe, and concurrent calls share one connection. It caches no
 /// state of the cluster.
 /// </remarks>
+/// <example>
+/// <code>
+/// app.MapPost("/tickets", async (IOrdoClient ordo) => await ordo.GetSequence("tickets").NextAsync());
+/// </code>
+/// </example>
 public interface IOrdoClient : IAsyncDisposable
 {
     /// <summary>Gets the administrative operations: users, quotas, members, backups and restore fences.</summary>
@@ -64,11 +69,11 @@ public interface IOrdoClient : IAsyncDisposable
 }
 
 /// <summary>A cluster as one of its members sees it.</summary>
-/// <param name="Id">The cluster's id, made once when it was formed; null while it is not formed.</param>
-/// <param name="LeaderId">The number of the leader; null when none is known or the backend has none.</param>
-/// <param name="Term">The term the leader was elected in.</param>
-/// <param name="RespondingMemberId">The member that answered.</param>
-/// <param name="Members">All members by number.</param>
+/// <param name="Id">The ID that the cluster received at bootstrap, or null before bootstrap.</param>
+/// <param name="LeaderId">The member ID of the leader, or null if none is known or the backend has none.</param>
+/// <param name="Term">The current Raft term.</param>
+/// <param name="RespondingMemberId">The ID of the member that responded.</param>
+/// <param name="Members">All members, ordered by ID.</param>
 public sealed record ClusterInfo(
     Guid? Id,
     int? LeaderId,
@@ -91,11 +96,11 @@ public sealed record ClusterInfo(
 public sealed record ClusterBackend(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail);
 
 /// <summary>One member of a cluster.</summary>
-/// <param name="Id">Its number.</param>
+/// <param name="Id">The ID of the member.</param>
 /// <param name="Role"><c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>joining</c> or <c>unreachable</c>.</param>
-/// <param name="IsVoter">Whether it has a vote.</param>
-/// <param name="AppliedIndex">The last log entry that its state has applied, as far as the answering member knows.</param>
-/// <param name="Address">Host and port of its API.</param>
+/// <param name="IsVoter">True for a voter, which counts toward the quorum, and false for a learner.</param>
+/// <param name="AppliedIndex">The last log index that the member is known to have applied.</param>
+/// <param name="Address">The <c>host:port</c> of the member's API.</param>
 public sealed record ClusterMember(int Id, string Role, bool IsVoter, long AppliedIndex, string Address)
 {
     /// <summary>The member's software version, or an empty string if it is unknown.</summary>

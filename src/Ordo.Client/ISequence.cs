@@ -5,6 +5,13 @@ namespace Ordo.Client;
 /// If a member fails or there is no leader, the client retries until its timeout, and the call takes effect at most
 /// once. Use an idempotency key to retry safely after a timeout or from another process.
 /// </remarks>
+/// <example>
+/// <code>
+/// ISequence invoices = client.GetSequence("invoices");
+/// long id = await invoices.NextAsync(idempotencyKey: "order-42");
+/// IdRange batch = await invoices.NextAsync(count: 100);
+/// </code>
+/// </example>
 public partial interface ISequence
 {
     /// <summary>Gets the name of the sequence.</summary>

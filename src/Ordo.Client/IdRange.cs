@@ -4,45 +4,46 @@ using System.Globalization;
 namespace Ordo.Client;
 
 /// <summary>
-/// Ids that were given together: <see cref="First"/>, then one every <see cref="Step"/>, up to <see cref="Last"/>.
+/// An inclusive range of IDs or message offsets that one request received.
 /// </summary>
-/// <param name="First">The first id.</param>
-/// <param name="Last">The last id; the first, when it is only one.</param>
-/// <param name="Step">The distance from one to the next, at least 1.</param>
-#pragma warning disable CA1710 // A range of numbers is called a range, though one can go through it.
+/// <param name="First">The first ID.</param>
+/// <param name="Last">The last ID. It equals <paramref name="First"/> in a range of one ID.</param>
+/// <param name="Step">The difference between consecutive IDs, at least 1.</param>
+#pragma warning disable CA1710 // "Range" describes the type better than the suffix "Collection".
 public readonly record struct IdRange(long First, long Last, long Step = 1) : IReadOnlyCollection<long>
 #pragma warning restore CA1710
 {
-    private const char FormattedNumberSeparator = '\n'; // No format has it.
+    private const char FormattedNumberSeparator = '\n'; // A format cannot contain a line break.
 
-    // Strings as they came, so that equal ranges are equal, and nobody pays for what he does not look at.
+    // These keep their wire format. Strings give the record value equality, and they are parsed only on demand.
     private readonly string? _joinedFormattedNumbers;
     private readonly string? _documentDateText;
 
-    /// <param name="formattedNumbers">Each number as it is printed, a line each.</param>
-    /// <param name="date">The date in the form of ISO 8601.</param>
+    /// <param name="formattedNumbers">The formatted numbers, one on each line.</param>
+    /// <param name="date">The document date in ISO 8601 format.</param>
     internal IdRange(long first, long last, string formattedNumbers, string date)
         : this(first, last) => (_joinedFormattedNumbers, _documentDateText) = (formattedNumbers, date);
 
     /// <summary>
-    /// Whether the key had these ids before this call: another one was given them, and may have used them or not.
+    /// Gets whether an earlier request with the same idempotency key received these IDs. They may already be in use.
     /// </summary>
     /// <remarks>
-    /// The client's own repeats do not count. False is no proof that the key was new: an answer may have been lost.
+    /// The client's own retries do not count, unless <see cref="OrdoClientOptions.UseSessions"/> is off. Do not rely on
+    /// this property alone to decide whether the IDs were used, because a response can be lost.
     /// </remarks>
     public bool IsReplayed { get; init; }
 
-    /// <summary>With a key: when the cluster forgets it. Null without one.</summary>
+    /// <summary>Gets when the idempotency key expires, or null if the request had no key.</summary>
     public DateTimeOffset? KeyExpiresAt { get; init; }
 
-    /// <summary>Of a sequence with a format: each number as it is printed, in their order. Empty for ids.</summary>
+    /// <summary>Gets the formatted numbers in order. The list is empty if the sequence has no format.</summary>
     public IReadOnlyList<string> FormattedNumbers
     {
         get => _joinedFormattedNumbers is null ? [] : _joinedFormattedNumbers.Split(FormattedNumberSeparator);
         init => _joinedFormattedNumbers = value.Count == 0 ? null : string.Join(FormattedNumberSeparator, value);
     }
 
-    /// <summary>Of a sequence with a format: the date that the documents must bear. Null for ids.</summary>
+    /// <summary>Gets the date that the documents must carry, or null if the sequence has no format.</summary>
     public DateOnly? DocumentDate
     {
         get =>
@@ -52,17 +53,19 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
         init => _documentDateText = value?.ToString("O", CultureInfo.InvariantCulture);
     }
 
-    /// <summary>How many ids these are.</summary>
+    /// <summary>Gets the number of IDs in the range.</summary>
     public int Count => Step <= 0 ? 0 : (int)(((Last - First) / Step) + 1);
 
-    /// <summary>Goes through the ids, without allocating.</summary>
+    /// <summary>Enumerates the IDs in ascending order, without allocating memory.</summary>
+    /// <returns>An enumerator that is positioned before the first ID.</returns>
     public Enumerator GetEnumerator() => new(this);
 
     IEnumerator<long> IEnumerable<long>.GetEnumerator() => GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>The first and the last id, as in <c>7</c>, <c>7-9</c> or <c>10-30 step 10</c>.</summary>
+    /// <summary>Formats the range for display.</summary>
+    /// <returns>A string such as <c>7</c>, <c>7-9</c> or <c>10-30 step 10</c>.</returns>
     public override string ToString() =>
         (First == Last, Step == 1) switch
         {
@@ -71,7 +74,7 @@ public readonly record struct IdRange(long First, long Last, long Step = 1) : IR
             _ => $"{First}-{Last} step {Step}",
         };
 
-    /// <summary>Goes through the ids of a range.</summary>
+    /// <summary>Enumerates the IDs of a range.</summary>
     public struct Enumerator : IEnumerator<long>
     {
         private readonly IdRange _range;

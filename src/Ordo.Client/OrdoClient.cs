@@ -14,6 +14,12 @@ namespace Ordo.Client;
 /// fails. It then repeats the pending requests in its client session, so each takes effect at most once. An embedded
 /// member and <c>Ordo.Testing</c> provide this same client, connected to the member in the process.
 /// </remarks>
+/// <example>
+/// <code>
+/// await using var client = new OrdoClient(new OrdoClientOptions { Endpoints = ["127.0.0.1:7410"] });
+/// long id = await client.GetSequence("tickets").NextAsync();
+/// </code>
+/// </example>
 public sealed class OrdoClient : IOrdoClient, IReplicaHealthTrackerProvider, IDisposable
 {
     private readonly ClientSettings _settings;

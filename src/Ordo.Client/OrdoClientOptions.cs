@@ -1,58 +1,62 @@
 namespace Ordo.Client;
 
 /// <summary>
-/// How a client finds its cluster and how long it tries; <c>AddOrdoClient()</c> binds the section <c>Ordo</c> to it.
+/// The endpoints, credentials and timeouts of a client. <c>AddOrdoClient()</c> reads them from the configuration.
 /// </summary>
 public sealed class OrdoClientOptions
 {
-    /// <summary>The section of the configuration.</summary>
+    /// <summary>The name of the configuration section that contains these options.</summary>
     public const string SectionName = "Ordo";
 
     /// <summary>
     /// API addresses of one or more members: <c>host:port</c>, <c>http://host:port</c> or <c>https://host:port</c>.
     /// </summary>
     /// <remarks>
-    /// The client finds the others. None stands for those of <c>ordo up</c>: 127.0.0.1:7410, 7420 and 7430.
+    /// The client discovers the other members. An empty list selects the members that <c>ordo up</c> starts, on ports
+    /// 7410, 7420 and 7430 of 127.0.0.1.
     /// </remarks>
     public IList<string> Endpoints { get; set; } = [];
 
-    /// <summary>The id of the cluster that is meant; null for the first one found.</summary>
+    /// <summary>The ID of the expected cluster, or null to accept the first cluster that the client reaches.</summary>
     /// <remarks>
-    /// Members of another cluster are never used. <see cref="IOrdoClient.DescribeClusterAsync"/> tells the id.
+    /// The client never uses members of another cluster. <see cref="IOrdoClient.DescribeClusterAsync"/> returns the ID.
     /// </remarks>
     public Guid? ClusterId { get; set; }
 
-    /// <summary>
-    /// The token that says who asks, where the cluster wants to know (docs/SECURITY.md); null for none.
-    /// </summary>
-    /// <remarks>Send it to <c>https://</c> endpoints only: in clear everybody on the way can read it.</remarks>
+    /// <summary>The bearer token that authenticates the client, or null for none.</summary>
+    /// <remarks>Use it only with <c>https://</c> endpoints. Otherwise, the token is sent unencrypted.</remarks>
     public string? Token { get; set; }
 
-    /// <summary>A certificate that says who asks, a file in PEM; null for none.</summary>
+    /// <summary>The path of a PEM file with the certificate that authenticates the client, or null for none.</summary>
     public string? Certificate { get; set; }
 
-    /// <summary>The private key of <see cref="Certificate"/>, a file in PEM without a password.</summary>
+    /// <summary>The path of an unencrypted PEM file with the private key of <see cref="Certificate"/>.</summary>
     public string? CertificateKey { get; set; }
 
-    /// <summary>How long one call tries, all repeats included: 10 ms to 10 minutes. Default 10 s.</summary>
+    /// <summary>
+    /// The timeout of a call, including its retries, from 10 ms to 10 minutes. The default is 10 seconds.
+    /// </summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long making a connection to one member may take: 10 ms to 1 minute. Default 2 s.</summary>
+    /// <summary>The timeout for connecting to one member, from 10 ms to 1 minute. The default is 2 seconds.</summary>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a member may leave requests without any answer: 100 ms to 10 minutes. Default 2 s.</summary>
+    /// <summary>
+    /// How long the client waits for any response before it fails over to another member, from 100 ms to 10 minutes.
+    /// The default is 2 seconds.
+    /// </summary>
     /// <remarks>
-    /// Then the client goes on with another member. What was left open is asked again there, and still done once.
+    /// The client resends the pending requests to the new member. Each still takes effect at most once.
     /// </remarks>
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The longest wait before a member that failed is tried again: 10 ms to 10 minutes. Default 2 s.
+    /// The maximum delay before a failed member is tried again, from 10 ms to 10 minutes. The default is 2 seconds.
     /// </summary>
     /// <remarks>
-    /// Waits double from 20 ms, until the member gives an outcome again, and are drawn at random below that, so that
-    /// many clients do not come back at once. For the same reason a client that lost its member rests up to 20 ms
-    /// before it goes to another one.
+    /// The delay starts at 20 ms and doubles with each failure, until the member processes a request again. It is
+    /// randomized, so that clients do not all reconnect at once. For the same reason, a client that loses its
+    /// connection waits up to 20 ms before it connects to another member.
     /// </remarks>
     public TimeSpan MaxBackoff { get; set; } = TimeSpan.FromSeconds(2);
 

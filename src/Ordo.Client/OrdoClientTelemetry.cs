@@ -4,7 +4,7 @@ using System.Diagnostics.Metrics;
 namespace Ordo.Client;
 
 /// <summary>
-/// What the library tells of itself: the meter and the activity source, both named <c>Ordo.Client</c>.
+/// Identifies the client's metrics and traces. The meter and the activity source are both named <c>Ordo.Client</c>.
 /// </summary>
 public static class OrdoClientTelemetry
 {
@@ -16,36 +16,36 @@ public static class OrdoClientTelemetry
     private static readonly Counter<long> ReceivedIdCounter = Meter.CreateCounter<long>(
         "ordo.client.ids",
         "{id}",
-        "Ids that callers got."
+        "The number of IDs returned to callers."
     );
     private static readonly Counter<long> FailedCallCounter = Meter.CreateCounter<long>(
         "ordo.client.failures",
         "{call}",
-        "Calls that ended otherwise; the tag outcome says how."
+        "The number of failed requests for IDs, by outcome."
     );
     private static readonly Counter<long> RetryCounter = Meter.CreateCounter<long>(
         "ordo.client.retries",
         "{request}",
-        "Requests of all kinds that were sent once more."
+        "The number of times that a request of any kind was resent."
     );
     private static readonly Counter<long> OpenedConnectionCounter = Meter.CreateCounter<long>(
         "ordo.client.connections",
         "{connection}",
-        "Connections made to a member."
+        "The number of connections opened, by member."
     );
     private static readonly Counter<long> AbandonedIdCounter = Meter.CreateCounter<long>(
         "ordo.client.abandoned_ids",
         "{id}",
-        "Ids that were given after their caller had cancelled."
+        "The number of IDs received after their caller had canceled."
     );
 
     private static readonly Histogram<double> NextIdDurationHistogram = Meter.CreateHistogram<double>(
         "ordo.client.next.duration",
         "s",
-        "How long callers waited for ids."
+        "The duration of requests for IDs, including retries."
     );
 
-    /// <summary>Whether anybody looks: otherwise calls are not measured at all.</summary>
+    /// <summary>Whether a listener is attached. Without one, requests for IDs skip all measurement.</summary>
     internal static bool HasNextIdCallListeners =>
         NextIdDurationHistogram.Enabled
         || ReceivedIdCounter.Enabled
@@ -106,8 +106,8 @@ public static class OrdoClientTelemetry
         }
     }
 
-    // Listeners are the program's, and may throw. The loops that count here serve all callers and must not end by that:
-    // as a task that nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
+    // An application's listener can throw, which must not stop the send and receive loops that all callers share.
+    // Running it in an unobserved task reports the exception to TaskScheduler.UnobservedTaskException instead.
     private static void AddToCounterWithoutThrowing(
         Counter<long> counter,
         long count,

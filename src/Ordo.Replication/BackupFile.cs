@@ -5,7 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// A backup: the state at one position as an image, with a mark and the cluster's id before it and a CRC-32C behind.
+/// Reads and writes backup files. A file contains the magic bytes, the cluster ID, a snapshot of the state and a
+/// CRC-32C of all of these.
 /// </summary>
 public static class BackupFile
 {
@@ -16,7 +17,7 @@ public static class BackupFile
     /// <summary>The first bytes of a backup. The last one is the format version, as a digit.</summary>
     private static ReadOnlySpan<byte> Magic => "ORDOBAK2"u8;
 
-    /// <summary>Hands a backup out in pieces, which are valid only during the call.</summary>
+    /// <summary>Writes a backup to the sink in chunks. Each chunk is valid only during the call.</summary>
     public static void Write(Guid clusterId, StateSnapshot snapshot, Action<ReadOnlySpan<byte>> sink)
     {
         var checksum = 0u;
@@ -36,8 +37,8 @@ public static class BackupFile
         }
     }
 
-    /// <summary>Reads a backup from the beginning to its end.</summary>
-    /// <exception cref="InvalidDataException">It is none, or not whole.</exception>
+    /// <summary>Verifies a backup and loads its state.</summary>
+    /// <exception cref="InvalidDataException">The file is not a valid backup in the current format.</exception>
     public static (Guid ClusterId, OrdoState State) Read(Stream file, ModuleSet? modules = null)
     {
         var clusterId = VerifyAndReadClusterId(file);
@@ -51,8 +52,8 @@ public static class BackupFile
         return (clusterId, loader.VerifyCompleteAndGetState());
     }
 
-    /// <summary>Compares a backup with its checksum, and gives the id of its cluster.</summary>
-    /// <exception cref="InvalidDataException">It is none, or not whole.</exception>
+    /// <summary>Verifies the checksum of a backup and returns the ID of its cluster.</summary>
+    /// <exception cref="InvalidDataException">The file is not a valid backup in the current format.</exception>
     public static Guid VerifyAndReadClusterId(Stream file)
     {
         Span<byte> header = stackalloc byte[HeaderBytes];
@@ -62,7 +63,7 @@ public static class BackupFile
             || !header.StartsWith(Magic[..^1])
         )
         {
-            throw new InvalidDataException("This is no backup of an Ordo cluster.");
+            throw new InvalidDataException("The file is not an Ordo backup.");
         }
 
         if (!header.StartsWith(Magic))
@@ -84,7 +85,7 @@ public static class BackupFile
             file.ReadAtLeast(trailer, ChecksumBytes, throwOnEndOfStream: false) == ChecksumBytes
             && BinaryPrimitives.ReadUInt32LittleEndian(trailer) == checksum
             ? new Guid(header[Magic.Length..], bigEndian: true)
-            : throw new InvalidDataException("The backup is cut off or damaged. Take another one.");
+            : throw new InvalidDataException("The backup is truncated or corrupt. Use another backup.");
     }
 
     private static IEnumerable<ReadOnlyMemory<byte>> ReadChunks(Stream file, long length)

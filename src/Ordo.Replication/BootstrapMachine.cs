@@ -7,13 +7,13 @@ namespace Ordo.Replication;
 
 public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, ClusterConfiguration? Configuration)
 {
-    /// <summary>Whether the member has started over it: from then on there must be a log.</summary>
+    /// <summary>Whether the member has ever started with this directory. If so, a log must exist.</summary>
     public bool HasEverStarted { get; init; }
 
-    /// <summary>The member's newest starts over it, the oldest first, each with the first record it wrote.</summary>
+    /// <summary>The most recent starts, oldest first, each with the first log record that it wrote.</summary>
     public IReadOnlyList<IncarnationRecord> Incarnations { get; init; } = [];
 
-    /// <summary>Whether another member has found it to be an older copy.</summary>
+    /// <summary>Whether a peer's handshake has shown that this directory is an outdated copy.</summary>
     public bool IsRolledBack { get; init; }
 
     /// <summary>How and when the cluster was created.</summary>
@@ -25,21 +25,22 @@ public sealed record DirectoryIdentity(MemberId Member, Guid DirectoryId, Cluste
     /// </summary>
     public Guid DiscoveredClusterId { get; init; }
 
-    /// <summary>The member with its life, which the cluster gives it.</summary>
+    /// <summary>The member's ID, including the generation that the cluster assigned to this directory.</summary>
     public MemberId MemberIdWithGeneration => Configuration?.FindByDirectoryId(DirectoryId)?.Id ?? Member;
 }
 
-/// <summary>What two members tell each other first on every connection.</summary>
-/// <param name="To">Nobody, when it is asked who is there.</param>
-/// <param name="MaxFeatureLevel">The highest feature level that the greeting member knows (INVARIANTS 22).</param>
+/// <summary>The first message that each side sends on a peer connection.</summary>
+/// <param name="To">The intended receiver, or none if the sender only wants to identify the listener.</param>
+/// <param name="MaxFeatureLevel">The highest feature level that the sender supports.</param>
 /// <param name="LastSeenReceiverIncarnation">
-/// The greeted member's newest start and flushed record, as far as known; null until the log is read.
+/// The receiver's latest incarnation and flushed record that the sender knows of. Null until the sender has read its
+/// log.
 /// </param>
-/// <param name="PeerAddress">Where the greeting member says that others reach it.</param>
-/// <param name="ApiAddress">Where clients do.</param>
-/// <param name="SenderSupportsTls">Whether it speaks TLS to members that do.</param>
-/// <param name="ServerVersion">The version of the program that it runs.</param>
-/// <param name="IsSenderDirectoryCorrupt">Whether its directory has lost something, so that it asks to go on with a new one.</param>
+/// <param name="PeerAddress">The address at which other members reach the sender.</param>
+/// <param name="ApiAddress">The address at which clients reach the sender.</param>
+/// <param name="SenderSupportsTls">Whether the sender can use TLS on peer connections.</param>
+/// <param name="ServerVersion">The version of Ordo that the sender runs.</param>
+/// <param name="IsSenderDirectoryCorrupt">Whether the sender asks to be replaced because its data is corrupt.</param>
 public sealed record Handshake(
     MemberId From,
     MemberId To,
@@ -83,44 +84,44 @@ public sealed record Handshake(
     public bool ArrivedOverMutualTls { get; init; }
 }
 
-/// <summary>
-/// Why a connection to a peer is of no use; <paramref name="IsTransient"/>: nothing is wrong with the peer.
-/// </summary>
-/// <param name="ShouldNotifyLeader">The leader is to hear of it: the peer comes with a new directory, or asks for one.</param>
+/// <summary>The reason why a peer connection must be closed after the handshake.</summary>
+/// <param name="IsTransient">Whether the rejection is expected and does not indicate a problem with the peer.</param>
+/// <param name="ShouldNotifyLeader">
+/// Whether the leader must still process the handshake, because the peer is waiting to join or to be replaced.
+/// </param>
 public sealed record HandshakeRejection(string Reason, bool IsTransient = false, bool ShouldNotifyLeader = false);
 
 public enum BootstrapState
 {
-    /// <summary>Its directory is part of a formed cluster: it may vote and acknowledge.</summary>
+    /// <summary>The directory belongs to a cluster, so the member may vote and acknowledge entries.</summary>
     Bootstrapped,
 
-    /// <summary>It may bootstrap a cluster, and waits until <see cref="BootstrapPolicy"/> allows that.</summary>
+    /// <summary>The member waits until <see cref="BootstrapPolicy"/> allows it to bootstrap a cluster.</summary>
     Bootstrapping,
 
-    /// <summary>
-    /// Its directory is new, and nobody said that a cluster is to be formed, or that it belongs to one.
-    /// </summary>
+    /// <summary>The directory is new, the member may not bootstrap, and no cluster has admitted it.</summary>
     NotBootstrapped,
 
     /// <summary>
-    /// Its directory is new, but the cluster knows another one: what it acknowledged is lost (INVARIANTS 9).
+    /// The directory is new, but the cluster knows the member with another directory. The entries that the member
+    /// acknowledged are lost, so it must not vote.
     /// </summary>
     DataLost,
 
     /// <summary>
-    /// Its directory is an older copy of what it had: part of what it acknowledged is lost (INVARIANTS 9).
+    /// The directory is an outdated copy that lacks acknowledged entries, so the member must not vote.
     /// </summary>
     RolledBack,
 
-    /// <summary>Part of what its directory held is lost: it asks the others to go on without that.</summary>
+    /// <summary>The log or the snapshot is corrupt. The member asks the leader to replace it.</summary>
     Corrupt,
 
     /// <summary>
-    /// The cluster goes on without its directory and awaits another one: it may set this one aside, and begin anew.
+    /// The cluster no longer relies on this directory. The member may quarantine its files and rejoin empty.
     /// </summary>
     Replaced,
 
-    /// <summary>The cluster goes on without it, or with another directory in its place.</summary>
+    /// <summary>The member was removed, or another directory has taken its place.</summary>
     Removed,
 
     /// <summary>Its cluster was bootstrapped beside an existing one and has stopped for good.</summary>
@@ -128,18 +129,24 @@ public enum BootstrapState
 }
 
 /// <summary>
-/// Forms a cluster once, and keeps a member whose directory was emptied or is an old copy from voting (INVARIANTS 9).
+/// Bootstraps a cluster once, and prevents a member with an emptied or rolled-back data directory from voting.
 /// </summary>
-/// <remarks>Every directory gets a random mark when it is made. The member with the lowest number forms the cluster
-/// when it has met all the others, all new, and notes their marks: a new directory with another mark was emptied or
-/// replaced, and takes part once the cluster has ordered that it does. Members tell each other the newest roster they
-/// have applied. An older copy has the right mark; the others know it by what they remember of the member's starts and
-/// records (after the crash vectors of Michael et al., "Recovering Shared Objects Without Stable Storage", DISC
-/// 2017).</remarks>
+/// <remarks>
+/// <para>
+/// Every directory gets an ID when it is created, and the cluster configuration lists these IDs. An emptied directory
+/// has a different ID, so it can join only through a configuration change. Members exchange their latest applied
+/// configuration in the handshake. <see cref="BootstrapPolicy"/> decides which member creates the first one.
+/// </para>
+/// <para>
+/// A rolled-back directory has the right ID. It is detected because a peer remembers an incarnation or a log record
+/// that the directory lacks. This follows the crash vectors of Michael et al., "Recovering Shared Objects Without
+/// Stable Storage", DISC 2017.
+/// </para>
+/// </remarks>
 public sealed class BootstrapMachine
 {
     /// <summary>
-    /// How many starts a directory remembers; who was away for more of them cannot tell an older copy.
+    /// How many starts a directory records. A peer that has missed more starts than this cannot detect a rollback.
     /// </summary>
     private const int MaxStoredIncarnations = 1000;
 
@@ -150,13 +157,12 @@ public sealed class BootstrapMachine
     private readonly DuplicateClusterDetector _duplicateDetector;
     private bool _isDiscoveringCluster;
 
-    /// <summary>
-    /// Starts with what the directory holds. <paramref name="newClusterId"/> is the id if this member is the one to form.
-    /// </summary>
-    /// <param name="members">Those of the configuration.</param>
-    /// <param name="isSecure">Whether a cluster that it forms speaks TLS only.</param>
+    /// <summary>Initializes the machine from the stored identity of the directory.</summary>
+    /// <param name="members">The configured members.</param>
+    /// <param name="newClusterId">The cluster ID to use if this member creates the cluster.</param>
+    /// <param name="isSecure">Whether a cluster that this member creates requires TLS between members.</param>
     /// <param name="name">The name of a cluster that a quorum of its members may bootstrap, or an empty string.</param>
-    /// <param name="waitForDiscovery">Whether an empty directory waits for <see cref="EndDiscoveryAndTryBootstrap"/>.</param>
+    /// <param name="waitForDiscovery">Whether to wait for <see cref="EndDiscoveryAndTryBootstrap"/>.</param>
     public BootstrapMachine(
         IReadOnlyList<MemberId> members,
         DirectoryIdentity identity,
@@ -191,7 +197,7 @@ public sealed class BootstrapMachine
         TryBootstrap();
     }
 
-    /// <summary>What the directory is to hold; to be made durable before anything follows from it.</summary>
+    /// <summary>The identity of the directory. The caller must save a change before acting on it.</summary>
     public DirectoryIdentity Identity { get; private set; }
 
     public BootstrapState State { get; private set; }
@@ -211,7 +217,7 @@ public sealed class BootstrapMachine
     /// <summary>The status of the member. The caller updates it before a handshake and before a start.</summary>
     public LocalHandshakeContext HandshakeContext { get; set; }
 
-    /// <summary>The newest record that this start has flushed; 0 until <see cref="OnStorageOpened"/>.</summary>
+    /// <summary>The number of the last flushed log record, or 0 before <see cref="OnStorageOpened"/>.</summary>
     public ulong FlushedRecordNumber { get; set; }
 
     private bool HasLeftCluster =>
@@ -255,7 +261,10 @@ public sealed class BootstrapMachine
         TryBootstrap();
     }
 
-    /// <summary>What the directory is to hold, durably, before a new start over it is <see cref="OnStorageOpened"/>.</summary>
+    /// <summary>
+    /// Returns the identity with a new incarnation added. The caller must save it before calling
+    /// <see cref="OnStorageOpened"/>.
+    /// </summary>
     public DirectoryIdentity CreateIdentityForStart(IncarnationRecord incarnation) =>
         Identity with
         {
@@ -270,16 +279,15 @@ public sealed class BootstrapMachine
                     : Identity.ClusterOrigin,
         };
 
-    /// <summary>The new start is durable: from now on peers are greeted.</summary>
+    /// <summary>Reports that the new incarnation is durable, so that handshakes can now be accepted.</summary>
     public void OnStorageOpened(DirectoryIdentity identity)
     {
         Identity = identity;
         FlushedRecordNumber = identity.Incarnations[^1].RecordNumber;
     }
 
-    /// <summary>
-    /// Its log or its snapshot is damaged. False when no majority is left without it: people must decide.
-    /// </summary>
+    /// <summary>Marks the directory as corrupt, so that the member asks to be replaced.</summary>
+    /// <returns>False if the other voters are not a quorum. An operator must then recover the cluster.</returns>
     public bool TryMarkCorruptForReplacement()
     {
         var voters = Identity.Configuration!.Voters;
@@ -288,12 +296,13 @@ public sealed class BootstrapMachine
             return false;
         }
 
-        State = State == BootstrapState.Bootstrapped ? BootstrapState.Corrupt : State; // It may have learned meanwhile that the cluster went on.
+        // The member may already have learned that it was replaced or removed. That state takes precedence.
+        State = State == BootstrapState.Bootstrapped ? BootstrapState.Corrupt : State;
         return true;
     }
 
-    /// <summary>For a cluster that is formed at once, as <c>ordo up</c> does for its own members.</summary>
-    /// <param name="voterCount">How many of them vote, the first ones; null for all.</param>
+    /// <summary>Creates the identities of all members of a new cluster at once, as <c>ordo up</c> does.</summary>
+    /// <param name="voterCount">How many members vote, starting with the lowest number. Null for all.</param>
     public static IReadOnlyList<DirectoryIdentity> CreateBootstrappedIdentities(
         Guid clusterId,
         IReadOnlyList<MemberId> members,
@@ -316,10 +325,11 @@ public sealed class BootstrapMachine
     }
 
     /// <summary>
-    /// A new directory in the cluster that a name and a list of members stand for, so that a majority can begin.
+    /// Derives a directory identity from the cluster name and the member list, so that a quorum can bootstrap without
+    /// contacting the remaining members.
     /// </summary>
     /// <remarks>
-    /// An emptied directory gets its mark again; it is known as an older copy by those who remember its starts.
+    /// An emptied directory derives the same ID again. Peers detect it because they remember its earlier starts.
     /// <see cref="BootstrapPolicy"/> replaces half of the cluster ID, so that every bootstrap has its own.
     /// </remarks>
     public static DirectoryIdentity CreateNamedClusterDirectoryIdentity(
@@ -346,9 +356,7 @@ public sealed class BootstrapMachine
         };
     }
 
-    /// <summary>
-    /// Takes a peer's hello. Gives why the connection is of no use, or null when messages may flow on it.
-    /// </summary>
+    /// <summary>Handles a peer's handshake. Returns the rejection, or null if the connection may be used.</summary>
     public HandshakeRejection? HandleHandshake(Handshake handshake)
     {
         // This comes first, because another cluster may list this address under any member number.
@@ -363,7 +371,7 @@ public sealed class BootstrapMachine
 
         if (handshake.To.IsNone)
         {
-            return new HandshakeRejection("Only asked who is there.", IsTransient: true);
+            return new HandshakeRejection("The connection only requested this member's identity.", IsTransient: true);
         }
 
         if (
@@ -377,7 +385,8 @@ public sealed class BootstrapMachine
         )
         {
             return new HandshakeRejection(
-                $"Member {handshake.From} looks for member {handshake.To}; this is member {Identity.Member}. Compare the member lists of both."
+                $"Member {handshake.From} expected member {handshake.To} at this address, and reached member "
+                    + $"{Identity.Member}. Compare the member lists of both."
             );
         }
 
@@ -402,7 +411,7 @@ public sealed class BootstrapMachine
         return ValidatePeer(Identity.Configuration, handshake) ?? CheckLocalStateAndDetectRollback(handshake);
     }
 
-    /// <summary>A roster is ordered, and applied by some member: if it is newer, it is right.</summary>
+    /// <summary>Adopts a configuration that some member has applied, if it is newer than the stored one.</summary>
     public void ApplyNewerConfiguration(ClusterConfiguration configuration)
     {
         if (HasLeftCluster || configuration.Version <= Identity.Configuration!.Version)
@@ -422,13 +431,16 @@ public sealed class BootstrapMachine
         }
     }
 
-    /// <summary>A peer must remember nothing of this directory that is not in it.</summary>
+    /// <summary>
+    /// Checks that this member may participate, and that its directory contains everything that the peer remembers of
+    /// it.
+    /// </summary>
     private HandshakeRejection? CheckLocalStateAndDetectRollback(Handshake handshake)
     {
         if (HasLeftCluster)
         {
             return new HandshakeRejection(
-                $"Member {Identity.Member} does not belong to the cluster any more.",
+                $"Member {Identity.Member} no longer belongs to the cluster.",
                 IsTransient: true
             );
         }
@@ -444,7 +456,7 @@ public sealed class BootstrapMachine
         )
         {
             return new HandshakeRejection(
-                $"Member {(FlushedRecordNumber == 0 ? Identity.Member : handshake.From)} still reads its log.",
+                $"Member {(FlushedRecordNumber == 0 ? Identity.Member : handshake.From)} is still reading its log.",
                 IsTransient: true
             );
         }
@@ -458,12 +470,13 @@ public sealed class BootstrapMachine
             State = BootstrapState.RolledBack;
         }
 
+        // The rejection is transient because the problem is with this member, not with the peer.
         return State == BootstrapState.RolledBack
             ? CreateRolledBackRejection(Identity.Member) with
             {
                 IsTransient = true,
             }
-            : null; // Nothing is wrong with the peer.
+            : null;
     }
 
     private bool HasRecordLastSeenByPeer(IncarnationRecord lastSeen)
@@ -487,28 +500,31 @@ public sealed class BootstrapMachine
 
     private static HandshakeRejection CreateRolledBackRejection(MemberId member) =>
         new(
-            $"The directory of member {member} is an older copy of the one it had, which had acknowledged more. "
-                + $"It does not vote; give it back its newest directory, or, if that is lost, an empty one, and run 'ordo cluster replace {member}'."
+            $"The directory of member {member} is an older copy that lacks acknowledged entries, so the member does "
+                + "not vote. Put its newest directory back. If that is lost, start the member with an empty directory "
+                + $"and run 'ordo cluster replace {member}'."
         );
 
     private static HandshakeRejection CreateCorruptRejection(MemberId member) =>
         new(
-            $"The directory of member {member} is damaged: it waits until the leader lets it begin anew.",
+            $"The directory of member {member} is corrupt. The member is waiting for the leader to replace it.",
             IsTransient: true,
             ShouldNotifyLeader: true
         );
 
     private static HandshakeRejection CreateNotBootstrappedRejection(MemberId member) =>
-        new($"Member {member} is not part of a formed cluster yet.", IsTransient: true);
+        new($"Member {member} does not belong to a cluster yet.", IsTransient: true);
 
     /// <summary>
-    /// Who belongs to a cluster stands in its roster; where they are, until the first change, in the configuration
-    /// only.
+    /// Checks that the settings list every member of the initial configuration. Until the first configuration change,
+    /// the settings are the only source of the members' addresses.
     /// </summary>
     private static string? ValidateMemberList(ClusterConfiguration configuration, IReadOnlyList<MemberId> members) =>
         configuration.Version > 0 || configuration.Members.All(entry => members.Contains(entry.Id))
             ? null
-            : $"Cluster {configuration.ClusterId} was formed with the members {FormatMemberIds(configuration.Members.Select(entry => entry.Id))}, but the configuration names {FormatMemberIds(members)}. Name all of them.";
+            : $"Cluster {configuration.ClusterId} was bootstrapped with the members "
+                + $"{FormatMemberIds(configuration.Members.Select(entry => entry.Id))}, but the settings list "
+                + $"{FormatMemberIds(members)}. Add the missing members to the settings.";
 
     private static string FormatMemberIds(IEnumerable<MemberId> members) =>
         string.Join(", ", members.Select(member => member.Value).Order());
@@ -617,27 +633,29 @@ public sealed class BootstrapMachine
         )
         {
             return new HandshakeRejection(
-                $"Member {handshake.From} belongs to cluster {peerConfiguration.ClusterId}, this member to {configuration.ClusterId}. "
-                    + "Give the one that is in the wrong cluster its own directory."
+                $"Member {handshake.From} belongs to cluster {peerConfiguration.ClusterId}, but this member belongs to "
+                    + $"cluster {configuration.ClusterId}. Check that both members use the right data directory."
             );
         }
 
         if (configuration[handshake.From.Value] is not { } entry)
         {
+            // A removed member learns of its removal from this member's handshake, and reports that itself.
             return handshake.SenderConfiguration is null
                 ? new HandshakeRejection(
-                    $"Member {handshake.From} is no member of cluster {configuration.ClusterId}. To have it join, run 'ordo cluster add' with the address of its peer port."
+                    $"Member {handshake.From} does not belong to cluster {configuration.ClusterId}. "
+                        + "To add it, run 'ordo cluster add' with its peer address."
                 )
                 : new HandshakeRejection(
                     $"Member {handshake.From} was removed from cluster {configuration.ClusterId}.",
                     IsTransient: true
-                ); // It learns so, and says it.
+                );
         }
 
         if (entry.IsWaitingToJoin)
         {
             return new HandshakeRejection(
-                $"Member {handshake.From} waits until the leader lets it join.",
+                $"Member {handshake.From} is waiting for the leader to admit it.",
                 IsTransient: true,
                 ShouldNotifyLeader: true
             );
@@ -649,14 +667,16 @@ public sealed class BootstrapMachine
             && handshake.DiscoveredClusterId == Guid.Empty
         )
         {
-            return CreateNotBootstrappedRejection(handshake.From); // It gets the mark of its entry when it joins.
+            // The peer adopts the directory ID in its member entry when it joins.
+            return CreateNotBootstrappedRejection(handshake.From);
         }
 
         if (entry.DirectoryId != handshake.DirectoryId)
         {
             return new HandshakeRejection(
-                $"The directory of member {handshake.From} is not the one that cluster {configuration.ClusterId} knows. "
-                    + $"It does not vote; give it back its directory, or, if that is lost, run 'ordo cluster replace {handshake.From}'."
+                $"The directory of member {handshake.From} is not the one that cluster {configuration.ClusterId} "
+                    + "knows, so the member does not vote. Put its directory back. "
+                    + $"If that is lost, run 'ordo cluster replace {handshake.From}'."
             );
         }
 
@@ -665,7 +685,7 @@ public sealed class BootstrapMachine
             : handshake.SenderConfiguration is null ? CreateNotBootstrappedRejection(handshake.From)
             : entry.Id != handshake.From
                 ? new HandshakeRejection(
-                    $"Member {handshake.From} greets as a program of before, and is to greet again.",
+                    $"Member {handshake.From} sent a handshake with an outdated generation and must reconnect.",
                     IsTransient: true
                 )
             : null;

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Replication;
 
-/// <summary>Decides when a member with an empty data directory may take part in bootstrapping a cluster.</summary>
+/// <summary>Decides when a member with an empty data directory may participate in a bootstrap.</summary>
 /// <remarks>
 /// <para>
 /// A member is ready once it has listened for the discovery period without finding an existing cluster. Members report

@@ -5,15 +5,13 @@ namespace Ordo.Replication;
 /// <summary>Whether a request that failed may still take effect (docs/GUARANTEES.md, "Two kinds of failure").</summary>
 public enum FailureKind
 {
-    /// <summary>It was refused before it was submitted: it has no effect and never will.</summary>
+    /// <summary>The request was never proposed. It had no effect, and a retry may succeed.</summary>
     Unavailable,
 
-    /// <summary>It was submitted and its outcome was not seen in time: it may take effect, now or later.</summary>
+    /// <summary>The request was proposed, but no result arrived in time. It may take effect, now or later.</summary>
     OutcomeUnknown,
 
-    /// <summary>
-    /// It asks for what cannot be: it has no effect, and will have none when it is repeated as things are.
-    /// </summary>
+    /// <summary>The request had no effect. A retry fails until the cause is fixed.</summary>
     Rejected,
 }
 

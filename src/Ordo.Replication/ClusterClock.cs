@@ -3,17 +3,25 @@ using Ordo.Raft;
 
 namespace Ordo.Replication;
 
-/// <summary>The age of the cluster in milliseconds, by which keys and sessions end (INVARIANTS 4).</summary>
-/// <remarks>Each member has a belief of the age, which grows with its monotonic clock and which it tells with its
-/// status. The leader orders what a majority believes to be reached: one clock, wrong by any amount, changes nothing. A
-/// belief starts from the last note and the wall clock; from the first word of a leader on it is the leader's, so that
-/// a start with a wrong clock leaves nothing behind. A new cluster's age is its wall clocks' unix time: people can read
-/// times of expiry, and nothing depends on that. Where a member may come late, a new one cannot know whether the
-/// cluster has an age: it says none, and the first leader's clock begins.</remarks>
+/// <summary>Tracks the cluster time, which decides when idempotency keys and sessions expire.</summary>
+/// <remarks>
+/// <para>
+/// Each member advances its own estimate with its monotonic clock, and reports the estimate in its status. The leader
+/// stamps commands with the time that a quorum has reached, so a single wrong clock has no effect.
+/// </para>
+/// <para>
+/// After a restart, the estimate is the last checkpoint plus the wall-clock time since then. The first confirmed report
+/// of each leader replaces the estimate, so starting with a wrong wall clock has no lasting effect.
+/// </para>
+/// <para>
+/// A new cluster starts at the current Unix time, only so that expiry times are readable. A new member of a named
+/// cluster may be joining late, so it reports no time. Such a cluster starts from the clock of its first leader.
+/// </para>
+/// </remarks>
 internal sealed class ClusterClock
 {
     /// <summary>
-    /// How long a new leader waits for everybody's word when all beliefs rest on wall clocks alone: a short election.
+    /// How long a new leader waits for the reports of all voters, unless a quorum has confirmed estimates.
     /// </summary>
     private static readonly TimeSpan TimeReportTimeout = TimeSpan.FromMilliseconds(300);
     private const long CheckpointIntervalMs = 1000;
@@ -29,7 +37,7 @@ internal sealed class ClusterClock
     private bool _isSyncedWithCurrentLeader;
     private bool _hasNewTimeReport;
 
-    /// <summary>Starts with what the member noted in its last life; the default when it noted nothing.</summary>
+    /// <summary>Initializes the clock from the stored checkpoint, which is the default for a new member.</summary>
     public ClusterClock(MemberId self, ClusterTimeCheckpoint checkpoint, StepTime start, bool isNamedCluster = false)
     {
         _selfId = self;
@@ -42,10 +50,10 @@ internal sealed class ClusterClock
                 : checkpoint.ClusterTimeMs + Math.Max(0, start.WallClockUnixMs - checkpoint.WallClockUnixMs);
     }
 
-    /// <summary>While this member leads: the age that a majority has reached; 0 until that is settled.</summary>
+    /// <summary>On the leader, the cluster time that a quorum has reached. It is 0 until it is determined.</summary>
     public long QuorumTimeMs { get; private set; }
 
-    /// <summary>Somebody else leads, or in another term: everybody is heard anew.</summary>
+    /// <summary>Discards all reports, because the leader or the term has changed.</summary>
     public void OnLeaderChanged()
     {
         QuorumTimeMs = 0;
@@ -57,9 +65,7 @@ internal sealed class ClusterClock
     public ClusterTimeReport CreateTimeReportToSend(StepTime time, bool isLeader) =>
         isLeader ? new ClusterTimeReport(QuorumTimeMs, _isSyncedWithCurrentLeader) : CreateLocalReport(time);
 
-    /// <summary>
-    /// Takes what another member tells; the first word of a leader that has settled the age is taken over.
-    /// </summary>
+    /// <summary>Records a peer's report, and adopts the first confirmed time from the current leader.</summary>
     public void HandlePeerTimeReport(MemberId from, ClusterTimeReport report, bool isFromLeader, StepTime time)
     {
         _hasNewTimeReport = true;
@@ -75,13 +81,14 @@ internal sealed class ClusterClock
     }
 
     /// <summary>
-    /// Looks how far a majority is. This member leads and has applied what earlier leaders ordered, up to an age.
+    /// Recomputes <see cref="QuorumTimeMs"/>. This member must be the leader and must have applied all entries of
+    /// earlier terms. <paramref name="appliedTimeMs"/> is the cluster time in its state.
     /// </summary>
     public void UpdateQuorumTime(long appliedTimeMs, VoterSet voters, StepTime time)
     {
         if (_isSyncedWithCurrentLeader && !_hasNewTimeReport && voters.Count > 1)
         {
-            return; // How far a majority is depends on what others say.
+            return; // The time is recomputed only when a peer has sent a new report.
         }
 
         _hasNewTimeReport = false;
@@ -99,8 +106,8 @@ internal sealed class ClusterClock
         var isWaiting = time.Now - _leaderSince < TimeReportTimeout;
         if (_isNamedCluster && !_isSyncedWithCurrentLeader && quorumTimeMs == 0 && (appliedTimeMs == 0 || !isWaiting))
         {
-            // New members have no word. Without any age nothing is there that could end; else things live longer by the
-            // time since.
+            // New members report no time. If the state has no time either, nothing can expire, so the local clock is
+            // safe. Otherwise the time continues from the state, which can only delay an expiry.
             (quorumTimeMs, isWaiting) = (appliedTimeMs == 0 ? EstimateClusterTimeMs(time) : appliedTimeMs, false);
         }
 
@@ -116,14 +123,16 @@ internal sealed class ClusterClock
         {
             quorumTimeMs = Math.Max(quorumTimeMs, appliedTimeMs);
             AdoptConfirmedClusterTime(quorumTimeMs, time);
-            _timeReportsByMember.Clear(); // From now on only words count that rest on a leader's.
+            // From now on, only estimates that a leader has confirmed are counted.
+            _timeReportsByMember.Clear();
         }
 
         QuorumTimeMs = _isSyncedWithCurrentLeader ? Math.Max(QuorumTimeMs, quorumTimeMs) : 0;
     }
 
     /// <summary>
-    /// What to write with the next record: what a leader has confirmed, and not anew within a second.
+    /// Returns the checkpoint to store with the next log record. It advances at most once a second, and only after a
+    /// leader has confirmed the time.
     /// </summary>
     public ClusterTimeCheckpoint UpdateCheckpoint(StepTime time)
     {
@@ -157,9 +166,9 @@ internal sealed class ClusterClock
 }
 
 /// <summary>
-/// What a member says of the cluster's age, and whether a leader has confirmed it since the member started.
+/// A member's estimate of the cluster time, and whether a leader has confirmed it since the member started.
 /// </summary>
 public readonly record struct ClusterTimeReport(long ClusterTimeMs, bool IsConfirmedByLeader);
 
-/// <summary>The cluster's age, and what this member's wall clock showed at that moment.</summary>
+/// <summary>A cluster time, and this member's wall-clock time at the same moment.</summary>
 public readonly record struct ClusterTimeCheckpoint(long ClusterTimeMs, long WallClockUnixMs);

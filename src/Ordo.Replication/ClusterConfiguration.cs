@@ -3,16 +3,14 @@ using Ordo.Raft;
 
 namespace Ordo.Replication;
 
-/// <summary>The place of one member in a cluster.</summary>
+/// <summary>The entry of one member in the cluster configuration.</summary>
 /// <param name="DirectoryId">
-/// That of its directory; <see cref="Guid.Empty"/> while a new directory is awaited in the place of a lost one.
+/// The ID of the member's data directory, or <see cref="Guid.Empty"/> until the member joins with a new one.
 /// </param>
-/// <param name="IsVoter">Whether its vote counts.</param>
-/// <param name="ShouldBeVoter">Whether it is to have a vote, and so gets one as soon as it has caught up.</param>
-/// <param name="PeerAddress">
-/// Where the other members reach it, as <c>host:port</c>; empty: where the configuration says.
-/// </param>
-/// <param name="ApiAddress">Where clients reach it, in the same way.</param>
+/// <param name="IsVoter">Whether the member counts in elections and commits.</param>
+/// <param name="ShouldBeVoter">Whether the member is a voter, or is promoted as soon as it has caught up.</param>
+/// <param name="PeerAddress">The <c>host:port</c> for other members, or empty to use the settings.</param>
+/// <param name="ApiAddress">The <c>host:port</c> for clients, or empty to use the settings.</param>
 public sealed record MemberEntry(
     MemberId Id,
     Guid DirectoryId,
@@ -25,9 +23,9 @@ public sealed record MemberEntry(
     public bool IsWaitingToJoin => DirectoryId == Guid.Empty;
 }
 
-/// <summary>Who belongs to a formed cluster: its id, and a seat for each member, by number.</summary>
-/// <param name="RequiresPeerTls">Whether members speak TLS to each other, and nothing else.</param>
-/// <param name="Version">Counts the changes since it was formed; the newest roster is right.</param>
+/// <summary>The ID of a cluster and its members, sorted by member number.</summary>
+/// <param name="RequiresPeerTls">Whether peer connections must use TLS.</param>
+/// <param name="Version">The number of changes since the bootstrap. A higher version supersedes a lower one.</param>
 public sealed record ClusterConfiguration(
     Guid ClusterId,
     IReadOnlyList<MemberEntry> Members,
@@ -37,12 +35,15 @@ public sealed record ClusterConfiguration(
 {
     public const string DefaultLogBackendName = "raft";
 
-    internal const int NameBasedUuidVersion = 8; // The version of such an id (RFC 9562, §5.8).
+    /// <summary>The UUID version of an ID that is derived from a name (RFC 9562, §5.8).</summary>
+    internal const int NameBasedUuidVersion = 8;
 
-    /// <summary>Whether a name stands for the cluster, so that members may come which nobody has seen before.</summary>
+    /// <summary>
+    /// Whether the cluster was bootstrapped by name. Such a cluster can list members that have never connected.
+    /// </summary>
     public bool IsNamedCluster => ClusterId.Version == NameBasedUuidVersion;
 
-    /// <summary>Who takes part in ordering.</summary>
+    /// <summary>The voters and learners to which Raft replicates the log.</summary>
     public Membership Membership =>
         new(
             Members.Where(entry => entry.IsVoter).Select(entry => entry.Id),
@@ -83,17 +84,17 @@ public sealed record ClusterConfiguration(
         }
     }
 
-    /// <summary>The seat with a number; null when there is none.</summary>
+    /// <summary>The entry with a member number, or null.</summary>
     public MemberEntry? this[int number] => Members.FirstOrDefault(entry => entry.Id.Value == number);
 
-    /// <summary>The seat of the member whose directory has a mark; null when it has none.</summary>
+    /// <summary>Returns the entry with a directory ID, or null.</summary>
     public MemberEntry? FindByDirectoryId(Guid directoryId) =>
         Members.FirstOrDefault(entry => entry.DirectoryId == directoryId);
 
-    /// <summary>The seat of a member; null when it has none any more.</summary>
+    /// <summary>Returns the entry with a member's number and generation, or null.</summary>
     public MemberEntry? FindMember(MemberId member) => Members.FirstOrDefault(entry => entry.Id == member);
 
-    /// <summary>A cluster as it was formed.</summary>
+    /// <summary>Creates the configuration of a newly bootstrapped cluster.</summary>
     public static ClusterConfiguration CreateInitial(
         Guid clusterId,
         IReadOnlyDictionary<MemberId, Guid> directoryIds,
@@ -116,7 +117,7 @@ public sealed record ClusterConfiguration(
             ]
         );
 
-    /// <summary>The next roster, with a seat put in the place of the one with its number, or added.</summary>
+    /// <summary>Returns the next version, in which the entry is added or replaces the one with its number.</summary>
     public ClusterConfiguration WithMember(MemberEntry entry) =>
         this with
         {
@@ -130,7 +131,7 @@ public sealed record ClusterConfiguration(
             Version = Version + 1,
         };
 
-    /// <summary>The next roster, without a seat.</summary>
+    /// <summary>Returns the next version, in which a member is removed.</summary>
     public ClusterConfiguration WithoutMember(int number) =>
         this with
         {
@@ -138,7 +139,7 @@ public sealed record ClusterConfiguration(
             Version = Version + 1,
         };
 
-    // Lists compare by reference, and a roster is a value.
+    // The generated method would compare the member lists by reference.
     public bool Equals(ClusterConfiguration? other) =>
         other is not null
         && ClusterId == other.ClusterId

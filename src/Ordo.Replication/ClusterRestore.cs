@@ -5,18 +5,23 @@ using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>Makes the state of one cluster the beginning of another.</summary>
+/// <summary>Creates a new cluster from the state of another one.</summary>
 public static class ClusterRestore
 {
     /// <summary>The term of the snapshot with which a restored cluster starts.</summary>
     public const long SnapshotTerm = 1;
 
-    /// <summary>Gives the new cluster's roster, in which all but the first member are awaited.</summary>
-    /// <param name="state">That of the backup; it becomes what the new cluster begins with.</param>
-    /// <param name="firstMember">The member that begins.</param>
-    /// <param name="otherMembers">The numbers of the others.</param>
-    /// <param name="isSecure">Whether members speak TLS only: whoever greets in clear would get everything.</param>
-    /// <param name="initialCommands">Commands that take effect before the cluster starts, such as fence releases.</param>
+    /// <summary>
+    /// Prepares the state for a new cluster, and returns that cluster's configuration. With Raft, all members except
+    /// the first are waiting to join.
+    /// </summary>
+    /// <param name="state">The state of the backup. It is modified in place.</param>
+    /// <param name="firstMember">The member that starts with the restored data.</param>
+    /// <param name="otherMembers">The numbers of the other members.</param>
+    /// <param name="isSecure">
+    /// Whether peer connections must use TLS. Otherwise, anyone could join as a waiting member and receive all data.
+    /// </param>
+    /// <param name="initialCommands">Commands to apply before the cluster starts, such as fence releases.</param>
     /// <param name="logBackend">The log backend of the new cluster, or null for the default.</param>
     /// <param name="newGuid">Creates the IDs of the cluster and the directory. Null for random IDs.</param>
     /// <exception cref="RestoreCommandRejectedException">An initial command was rejected.</exception>
@@ -59,7 +64,10 @@ public static class ClusterRestore
         return configuration;
     }
 
-    /// <summary>Adds, changes or removes users in the state of a backup. Call it before <see cref="ResetStateAndCreateConfiguration"/>.</summary>
+    /// <summary>
+    /// Adds, changes or removes users in the state of a backup. Call it before
+    /// <see cref="ResetStateAndCreateConfiguration"/>.
+    /// </summary>
     /// <param name="state">The state of the backup.</param>
     /// <param name="changes">The changes, which are applied in order and under the usual rules.</param>
     /// <param name="now">The time of the revocations. Certificates from before it stay invalid.</param>
@@ -72,8 +80,8 @@ public static class ClusterRestore
             {
                 CommandStatus.Ok => null,
                 CommandStatus.UserNotFound => $"The backup has no user '{change.UserName}'. Check the name.",
-                CommandStatus.NoAdminRemaining =>
-                    $"No admin would be left without the user '{change.UserName}'. Use --drop-all-users, which creates a new admin.",
+                CommandStatus.NoAdminRemaining => $"No admin would be left without the user '{change.UserName}'. "
+                    + "Use --drop-all-users, which creates a new admin.",
                 var status => $"The user '{change.UserName}' cannot be changed ({status}).",
             };
             if (error is not null)

@@ -4,17 +4,17 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>
-/// What a leader has put into its log of each origin's commands: each once, and none before a missing one.
-/// </summary>
-/// <remarks>It opens when the leader has applied the first entry of its own term: then its state covers all that
-/// earlier leaders ordered. The state machine makes sure of the same by itself (INVARIANTS 12); this only keeps
-/// needless
-/// entries out of the log.</remarks>
+/// <summary>Ensures that a leader appends each member's commands once, in order and without gaps.</summary>
+/// <remarks>
+/// Commands are admitted once the leader has applied the first entry of its term, because its state then includes all
+/// commands of earlier terms. The state machine also ignores duplicate and out-of-order commands. This class keeps them
+/// from wasting space in the log.
+/// </remarks>
 internal sealed class ForwardedCommandDeduplicator
 {
     private const string MalformedCommandMessage =
-        "The leader cannot read this member's commands. See that all members run the same version, and restart this one.";
+        "The leader cannot read this member's commands. "
+        + "Check that all members run the same version, and restart this member.";
 
     private readonly (ulong Incarnation, ulong Number)[] _lastAdmittedCommandIdByMember = new (ulong, ulong)[
         MemberId.MaxValue + 1
@@ -36,9 +36,8 @@ internal sealed class ForwardedCommandDeduplicator
         }
     }
 
-    /// <summary>
-    /// Puts commands into the log, with the cluster's age (INVARIANTS 4). Gives a refusal to send back, or null.
-    /// </summary>
+    /// <summary>Proposes the commands that are not in the log yet, and stamps them with the cluster time.</summary>
+    /// <returns>The rejection to send to the origin, or null.</returns>
     public ForwardRejected? DeduplicateAndPropose(
         RaftMachine raft,
         MemberId origin,
@@ -50,7 +49,7 @@ internal sealed class ForwardedCommandDeduplicator
         ref var lastAdmitted = ref _lastAdmittedCommandIdByMember[origin.Value];
         if (forwarded.Incarnation < lastAdmitted.Incarnation)
         {
-            return null; // Sent by an earlier life of that member.
+            return null; // An earlier incarnation of the member sent these commands.
         }
 
         var expected = forwarded.Incarnation == lastAdmitted.Incarnation ? lastAdmitted.Number + 1 : 1;
@@ -71,15 +70,17 @@ internal sealed class ForwardedCommandDeduplicator
                 )
             )
             {
+                // A malformed command must never reach the log, because no member could apply it.
                 return new ForwardRejected(
                     forwarded.Incarnation,
                     forwarded.FirstCommandNumber + offset,
                     HasMissingCommands: false,
                     MalformedCommandMessage
-                ); // It must never reach the log.
+                );
             }
 
-            var hasTimeAdvanced = clusterTimeMs > _lastStampedClusterTimeMs; // A thousand times a second at most: the others carry no time.
+            // Stamping copies the command, so only the first command with a new time is stamped.
+            var hasTimeAdvanced = clusterTimeMs > _lastStampedClusterTimeMs;
             if (
                 rejectionReason is not null
                 || !raft.TryPropose(

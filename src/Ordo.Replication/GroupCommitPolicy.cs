@@ -3,20 +3,33 @@ using Ordo.Primitives;
 namespace Ordo.Replication;
 
 /// <summary>
-/// How long commands wait at the leader for others to share their flush and their messages (group commit).
+/// Decides how long the leader holds commands so that they share one flush and one round of messages.
 /// </summary>
-/// <remarks>Callers that ask again when they are answered come round together: until most of the last group are back,
-/// the next one gathers. One flush then serves all, and with 64 callers a command costs a quarter less
-/// (docs/BENCHMARKS.md). But waiting must pay: when callers do not come back in time, or ever more of them come, as
-/// those do who wait for nobody, commands go without waiting for a pause. It gets longer each time, and shorter again
-/// with groups that come back whole.</remarks>
+/// <remarks>
+/// <para>
+/// Callers that send a new request after each response tend to arrive together. The leader therefore holds a batch
+/// until most callers of the previous batch have returned. With 64 callers, this reduces the cost of a command by a
+/// quarter (docs/BENCHMARKS.md).
+/// </para>
+/// <para>
+/// Waiting does not help if callers return late, or if they send without waiting for responses. Batching is then
+/// paused. The pause doubles each time, and it shrinks again after a series of full batches.
+/// </para>
+/// </remarks>
 internal sealed class GroupCommitPolicy
 {
-    private const int MinCallersToBatch = 8; // With fewer a flush is cheap for each of them, and the next caller's latency counts.
-    public static readonly TimeSpan MaxBatchDelay = TimeSpan.FromMilliseconds(4); // Flights over longer distances fill the log without waiting.
-    private static readonly TimeSpan MinBatchingPause = TimeSpan.FromMilliseconds(8); // To count callers near by: several of their rounds.
+    /// <summary>With fewer callers, batching saves too little to justify the added latency.</summary>
+    private const int MinCallersToBatch = 8;
+
+    /// <summary>The longest time that a command is held. Slower commits are pipelined instead.</summary>
+    public static readonly TimeSpan MaxBatchDelay = TimeSpan.FromMilliseconds(4);
+
+    /// <summary>Long enough to count the callers over several round trips on a local network.</summary>
+    private static readonly TimeSpan MinBatchingPause = TimeSpan.FromMilliseconds(8);
     private static readonly TimeSpan MaxBatchingPause = TimeSpan.FromSeconds(1);
-    private const int FullBatchesToShortenPause = 16; // So many in a row show that it is the same callers who come round.
+
+    /// <summary>This many consecutive full batches indicate a stable set of callers.</summary>
+    private const int FullBatchesToShortenPause = 16;
 
     private TimeSpan _nextBatchingPauseDuration = MinBatchingPause;
     private Instant _batchingPausedUntil = Instant.DistantFuture;
@@ -31,15 +44,15 @@ internal sealed class GroupCommitPolicy
     private Instant _batchCommittedAt = Instant.DistantPast;
     private TimeSpan _commitLatency = MaxBatchDelay;
 
-    /// <summary>Starts with looking how many callers there are.</summary>
+    /// <summary>Starts with a pause, during which the callers are counted.</summary>
     public GroupCommitPolicy(Instant now) => PauseBatching(now, MinBatchingPause);
 
     /// <summary>
-    /// When to ask again although nothing has happened; <see cref="Instant.DistantFuture"/> while nobody is held.
+    /// When to call <see cref="ShouldHoldBatch"/> again, or <see cref="Instant.DistantFuture"/> if no command is held.
     /// </summary>
     public Instant BatchDeadline { get; private set; } = Instant.DistantFuture;
 
-    /// <summary>Whether the commands that wait go on waiting. When not, they all go to the log in this turn.</summary>
+    /// <summary>Returns whether to hold the waiting commands. If not, the caller must propose them all now.</summary>
     public bool ShouldHoldBatch(Instant now, long inFlight, long waiting)
     {
         TrackCommitLatency(now, inFlight);
@@ -59,10 +72,11 @@ internal sealed class GroupCommitPolicy
         BatchDeadline = _waitingSince + MaxBatchDelay;
         if (inFlight == 0)
         {
+            // The previous batch is committed. Its callers have twice the commit latency to return.
             BatchDeadline = Instant.Min(
                 BatchDeadline,
                 Instant.Max(_batchCommittedAt, _waitingSince) + (2 * _commitLatency)
-            ); // The last group has landed: twice its flight.
+            );
         }
 
         if (now < BatchDeadline && _peakConcurrentCommands <= 2 * _estimatedCallerCount)
@@ -77,7 +91,7 @@ internal sealed class GroupCommitPolicy
         return MarkBatchReleased(now, inFlight);
     }
 
-    /// <summary>A group came back; the next one may be as large as this one became.</summary>
+    /// <summary>Sets the next target size to the peak concurrency, and shortens the pause if that is due.</summary>
     private void OnBatchFilled(bool isFull)
     {
         (_targetBatchSize, _peakConcurrentCommands) = (_peakConcurrentCommands, 0);
@@ -90,7 +104,7 @@ internal sealed class GroupCommitPolicy
         }
     }
 
-    /// <summary>Notes when the last group has landed, and how long it was under way if it was alone.</summary>
+    /// <summary>Records when the last batch was committed, and its latency if no other batch overlapped it.</summary>
     private void TrackCommitLatency(Instant now, long inFlight)
     {
         if (_isBatchInFlight && inFlight == 0)
@@ -102,7 +116,8 @@ internal sealed class GroupCommitPolicy
     }
 
     /// <summary>
-    /// Notes the most commands at a time, since the last group left or late in a pause, which ends when they are many.
+    /// Tracks the peak number of concurrent commands since the last filled batch, or during the final part of a pause.
+    /// When a pause expires, batching resumes only if that peak is high enough.
     /// </summary>
     private void TrackConcurrency(Instant now, long commands)
     {

@@ -4,9 +4,7 @@ using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>
-/// A snapshot of the leader that is coming in: each part is written, and read into a state, as it comes.
-/// </summary>
+/// <summary>A snapshot that is being received. Each part is written and loaded as it arrives.</summary>
 internal sealed class IncomingSnapshot(SnapshotWriter writer, ModuleSet modules) : IDisposable
 {
     private readonly StateSnapshotLoader _loader = new(modules);
@@ -16,7 +14,7 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer, ModuleSet modules)
     /// <summary>Where the next part begins.</summary>
     public long NextOffset => writer.Length;
 
-    /// <summary>The state, with the last part: then it is durable.</summary>
+    /// <summary>Writes a part. After the last part, makes the snapshot durable and returns its state.</summary>
     public OrdoState? WritePartAndCommitIfLast(SnapshotPart part)
     {
         writer.Write(part.Bytes.Span);
@@ -26,7 +24,8 @@ internal sealed class IncomingSnapshot(SnapshotWriter writer, ModuleSet modules)
             return null;
         }
 
-        var state = _loader.VerifyCompleteAndGetState(); // One that cannot be read never becomes the newest snapshot.
+        // Verify before committing, so that an unreadable snapshot never replaces a valid one.
+        var state = _loader.VerifyCompleteAndGetState();
         writer.Commit();
         return state;
     }

@@ -4,18 +4,21 @@ using Ordo.Raft;
 namespace Ordo.Replication;
 
 /// <summary>
-/// The linearizable reads of this member's clients, run once the state has reached the index that a barrier gave.
+/// Holds linearizable reads until a read barrier is confirmed and the member has applied the barrier's index.
 /// </summary>
 public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions options)
 {
-    private const int MaxInFlightBarriers = 2; // One on its way and one behind it keep the line busy; more would only split the batches.
+    /// <summary>Two barriers keep the connection busy. More would only make the batches smaller.</summary>
+    private const int MaxInFlightBarriers = 2;
 
     private readonly List<ReadBatch> _inFlightBatches = [];
     private readonly PriorityQueue<ReadInput, long> _confirmedReadsAwaitingApply = new();
-    private List<ReadInput> _readsAwaitingBarrierRequest = []; // A read joins only a barrier that is asked for after it came.
 
-    // An answer to a barrier of an earlier life of this member must not pass one of this life: tickets start with the
-    // boot number.
+    /// <summary>A read must use a barrier that is requested after its arrival, or it could miss a write.</summary>
+    private List<ReadInput> _readsAwaitingBarrierRequest = [];
+
+    // Barrier IDs include the low bits of the incarnation, so that a late reply from before a restart cannot confirm a
+    // new barrier.
     private long _lastBarrierId = (long)(incarnation << 32);
     private Instant _nextDeadline = Instant.DistantFuture;
 
@@ -66,7 +69,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         }
     }
 
-    /// <summary>A barrier will never hold: its reads join the next one.</summary>
+    /// <summary>Moves the reads of a failed barrier to the next barrier.</summary>
     public void OnBarrierFailed(long barrierId)
     {
         if (RemoveInFlightBatch(barrierId) is { } batch)
@@ -75,7 +78,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         }
     }
 
-    /// <summary>The state has reached an index: reads confirmed up to it are run.</summary>
+    /// <summary>Releases the confirmed reads whose index has been applied.</summary>
     public void ReleaseReadsUpToAppliedIndex(LogIndex index, MemberEffects effects)
     {
         while (_confirmedReadsAwaitingApply.TryPeek(out _, out var readIndex) && readIndex <= index.Value)
@@ -85,7 +88,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
         }
     }
 
-    /// <summary>Lets deadlines pass, and asks again for barriers that got lost.</summary>
+    /// <summary>Retries barriers that have timed out, and fails reads whose deadline has passed.</summary>
     public void HandleBarrierAndDeadlineTimeouts(Instant now, MemberEffects effects)
     {
         while (_inFlightBatches.Count > 0 && now >= _inFlightBatches[0].RequestedAt + options.ResendTimeout)
@@ -150,7 +153,7 @@ public sealed class LinearizableReadQueue(ulong incarnation, MemberOptions optio
                 read.Callback,
                 new Failure(
                     FailureKind.Unavailable,
-                    "No majority confirmed the read before the deadline. Retry, or read what this member has: with the level local."
+                    "No quorum confirmed the read before the deadline. Retry, or use a local read, which may be stale."
                 )
             )
         );

@@ -5,15 +5,15 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// The monotonic instant of a turn, and the wall clock, which tells how long a member did not run (INVARIANTS 4).
+/// The monotonic time and the wall-clock time of a step. The wall clock shows how long a member was stopped.
 /// </summary>
 public readonly record struct StepTime(Instant Now, long WallClockUnixMs)
 {
-    /// <summary>The instant by which the cluster gets older: the same, but where a test moves it by hand.</summary>
+    /// <summary>The time that drives the cluster clock. It differs from <see cref="Now"/> only in tests.</summary>
     public Instant ClusterClockInstant { get; init; } = Now;
 }
 
-/// <summary>What a member shows of itself: a copy, taken after a turn.</summary>
+/// <summary>An immutable copy of a member's status after a step.</summary>
 public sealed record LocalMemberInfo
 {
     public required MemberId SelfId { get; init; }
@@ -33,9 +33,9 @@ public sealed record LocalMemberInfo
     public required int PendingCommandCount { get; init; }
     public required bool HasFreeDiskSpace { get; init; }
 
-    /// <summary>Who belongs to the cluster, as far as applied here.</summary>
+    /// <summary>The latest cluster configuration that this member has applied.</summary>
     public required ClusterConfiguration Configuration { get; init; }
 
-    /// <summary>The others, as they last told, and when.</summary>
+    /// <summary>The latest status from each peer, and when it was received.</summary>
     public required IReadOnlyDictionary<MemberId, (MemberStatus Status, Instant ReceivedAt)> PeerStatuses { get; init; }
 }

@@ -4,15 +4,14 @@ using Ordo.Replication.Wire;
 
 namespace Ordo.Replication;
 
-/// <summary>
-/// One record of the write-ahead log: what the order persists, the member's boot number (INVARIANTS 12) and its notes.
-/// </summary>
-/// <remarks>All but the entries is so repeated at the head of every segment (INVARIANTS 8).</remarks>
+/// <summary>One record of the write-ahead log, with a Raft batch and the member's incarnation and metadata.</summary>
+/// <remarks>
+/// Every record repeats the term, the vote, the incarnation and the metadata, so that deleting older segments never
+/// loses them.
+/// </remarks>
 public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, MemberMetadata Metadata)
 {
-    /// <summary>
-    /// The same term, vote, boot number and notes behind its last entry: what another segment may begin with.
-    /// </summary>
+    /// <summary>Returns a record without entries that follows this one, for the start of a new segment.</summary>
     public LogRecord WithoutEntries() =>
         PersistBatch.Entries.IsEmpty
             ? this
@@ -40,7 +39,9 @@ public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, Mem
         writer.WriteVarUInt64((ulong)PersistBatch.VotedFor.Generation);
     }
 
-    /// <summary>Reads a record; null when it is malformed. Commands are slices of <paramref name="bytes"/>.</summary>
+    /// <summary>
+    /// Reads a record, or returns null if it is malformed. The commands are slices of <paramref name="bytes"/>.
+    /// </summary>
     public static LogRecord? TryRead(ReadOnlyMemory<byte> bytes)
     {
         var reader = new ByteReader(bytes.Span);

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>Puts the log together from its records at start.</summary>
+/// <summary>Rebuilds the Raft log from the records of the write-ahead log at startup.</summary>
 internal sealed class LogReplay
 {
     private readonly List<RaftEntry> _entries = [];
@@ -30,7 +30,7 @@ internal sealed class LogReplay
         _commitIndex = LogIndex.Max(_commitIndex, batch.CommitIndex);
         if (GetTerm(batch.PrevLogIndex) != batch.PrevLogTerm)
         {
-            // A snapshot was installed between, or older segments are gone: the log starts afresh.
+            // A snapshot was installed, or older segments were deleted. The log restarts at this record.
             _entries.Clear();
             _baseIndex = batch.PrevLogIndex;
             _baseTerm = batch.PrevLogTerm;
@@ -40,10 +40,9 @@ internal sealed class LogReplay
         _entries.AddRange(batch.Entries.Span);
     }
 
-    /// <summary>
-    /// Joins the log and the newest snapshot; <paramref name="random"/> goes into the boot number (INVARIANTS 9).
-    /// </summary>
-    /// <param name="baseIncarnation">The boot number is higher than this one, too.</param>
+    /// <summary>Combines the log with the latest snapshot, and chooses the next incarnation.</summary>
+    /// <param name="random">Random bits that distinguish starts from different copies of one directory.</param>
+    /// <param name="baseIncarnation">An exclusive lower bound for the new incarnation.</param>
     public RecoveredState BuildRecoveredState(
         SnapshotPart? snapshot,
         OrdoState state,
@@ -58,8 +57,8 @@ internal sealed class LogReplay
         if (_baseIndex > index)
         {
             throw new MemberInvariantException(
-                $"The log of member {member} starts behind entry {_baseIndex}, but its newest snapshot ends at {index}. "
-                    + "Files are missing: put them back, or restore this member from the others."
+                $"The log of member {member} starts after entry {_baseIndex}, but its newest snapshot ends at {index}. "
+                    + "Files are missing. Put them back, or replace this member."
             );
         }
 
@@ -75,14 +74,17 @@ internal sealed class LogReplay
         );
     }
 
-    /// <summary>The entries behind a snapshot, if the log agrees with it (paper figure 13, rules 6 and 7).</summary>
+    /// <summary>
+    /// Returns the entries after a snapshot, or none if the log conflicts with it (Raft paper, figure 13, rules 6 and
+    /// 7).
+    /// </summary>
     private RaftEntry[] GetEntriesAfter(LogIndex index, Term term) =>
         GetTerm(index) == term ? [.. _entries.Skip((int)(index - _baseIndex))] : [];
 }
 
-/// <summary>What a member finds on its disk at start.</summary>
+/// <summary>The state that a member recovers from its disk at startup.</summary>
 /// <param name="IncarnationRecord">
-/// The boot number of this start, higher than any used before, and the first record it writes.
+/// The new incarnation, which is higher than all earlier ones, and the first log record that it writes.
 /// </param>
 public sealed record RecoveredState(
     RaftRecoveredState RaftState,

@@ -2,30 +2,28 @@ using Ordo.Raft;
 
 namespace Ordo.Replication;
 
-/// <summary>Something to be done to a member's log.</summary>
-/// <param name="ReleaseSegmentsUpToIndex">
-/// The last entry of a durable snapshot, up to which segments may go; 0 when there is none.
-/// </param>
+/// <summary>A request to write a log record or to release log segments.</summary>
+/// <param name="ReleaseSegmentsUpToIndex">The last entry that a durable snapshot covers, or 0.</param>
 public readonly record struct LogJob(LogRecord? Record, LogIndex ReleaseSegmentsUpToIndex);
 
 /// <summary>What the owner of <see cref="LogWorker"/> does next.</summary>
 public enum LogWorkerAction
 {
-    /// <summary>Take the jobs that came meanwhile, and step again.</summary>
+    /// <summary>Add any new jobs, and call <see cref="LogWorker.Step"/> again.</summary>
     Continue,
 
-    /// <summary>A record is written: call <see cref="LogWorker.FlushAndReportRecord"/>.</summary>
+    /// <summary>A record has been written. Call <see cref="LogWorker.FlushAndReportRecord"/>.</summary>
     Flush,
 
-    /// <summary>Step again after <see cref="LogWorker.WaitTime"/>, or as soon as a job comes.</summary>
+    /// <summary>Step again after <see cref="LogWorker.WaitTime"/>, or as soon as a job arrives.</summary>
     Wait,
 }
 
-/// <summary>In which order the work on a member's log is done. It has no thread and no clock.</summary>
-/// <remarks>On a full disk a record is kept and tried again: nothing is lost, and nothing is acknowledged.</remarks>
+/// <summary>Schedules the work on a member's write-ahead log. It has no thread and no clock.</summary>
+/// <remarks>If the disk is full, the worker keeps the record unacknowledged and tries again later.</remarks>
 public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
 {
-    private static readonly TimeSpan FreeSpacePollInterval = TimeSpan.FromMilliseconds(250); // How often a full disk is looked at again.
+    private static readonly TimeSpan FreeSpacePollInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long the log is idle before a tail marker is appended.</summary>
     private static readonly TimeSpan TailMarkerIdleDelay = TimeSpan.FromSeconds(1);
@@ -39,11 +37,10 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
     private bool _hasTailMarker;
 
     /// <summary>
-    /// How long to rest when a step says so; <see cref="Timeout.InfiniteTimeSpan"/>: until a job comes.
+    /// How long to wait after <see cref="LogWorkerAction.Wait"/>. It is infinite if only a new job can create work.
     /// </summary>
     public TimeSpan WaitTime { get; private set; } = FreeSpacePollInterval;
 
-    /// <summary>Whether a record waits for room on the disk.</summary>
     public bool IsWaitingForDiskSpace { get; private set; }
 
     public void AddJob(in LogJob job)
@@ -55,16 +52,17 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         {
             _pendingRecord = _pendingRecord is null
                 ? record
-                : throw new MemberInvariantException("A record was given to the log while another one is under way.");
+                : throw new MemberInvariantException("A log record was queued before the previous one was flushed.");
         }
     }
 
-    /// <summary>Does the most urgent piece of work, and says what comes next.</summary>
+    /// <summary>Performs the most urgent work, and returns what the caller must do next.</summary>
     public LogWorkerAction Step()
     {
         if (_isSegmentReleasePending && !_isPendingRecordWritten)
         {
-            storage.ReleaseSegmentsUpTo(_releaseSegmentsUpToIndex); // First of all: it may be the room that a record waits for.
+            // Segments are released first, because the pending record may need their space.
+            storage.ReleaseSegmentsUpTo(_releaseSegmentsUpToIndex);
             _isSegmentReleasePending = _hasTailMarker = false;
             return LogWorkerAction.Continue;
         }
@@ -83,7 +81,7 @@ public sealed class LogWorker(MemberStorage storage, Action<MemberInput> report)
         return WaitOrAppendTailMarker();
     }
 
-    /// <summary>Makes the record that was written durable, reports it and gives it back.</summary>
+    /// <summary>Flushes the written record, reports it to the member and returns it.</summary>
     public LogRecord FlushAndReportRecord()
     {
         storage.FlushLog();

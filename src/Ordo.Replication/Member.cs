@@ -14,7 +14,8 @@ namespace Ordo.Replication;
 /// </remarks>
 public sealed class Member
 {
-    private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2); // What an idle member hardly notices.
+    /// <summary>The time between scrub batches. It keeps the load on an idle member negligible.</summary>
+    private static readonly TimeSpan ScrubInterval = TimeSpan.FromSeconds(2);
 
     internal const string DiskFullMessage =
         "The disk of this member is full. Free space, or send the request to another member.";
@@ -39,8 +40,12 @@ public sealed class Member
     private long _appliedBytesSinceSnapshot;
     private int _proposedFeatureLevel;
     private bool _isSavingSnapshot;
-    private LogIndex? _pendingRepairUpToIndex; // What is damaged on the disk holds no entry behind this one.
-    private int _snapshotFeatureLevel; // The feature level that the newest snapshot, or the one under way, has.
+
+    /// <summary>
+    /// The index that the next snapshot must cover to replace corrupt files, or because it was requested.
+    /// </summary>
+    private LogIndex? _pendingRepairUpToIndex;
+    private int _snapshotFeatureLevel; // The feature level of the latest snapshot, including one being saved.
     private long _leaderChangeCount;
     private Instant _nextStatusBroadcastAt;
     private Instant _nextScrubAt;
@@ -50,7 +55,8 @@ public sealed class Member
     private LogIndex? _finalSnapshotIndex; // What a snapshot must cover before the member stops.
 
     /// <summary>
-    /// Starts from what the disk holds. The first turn persists the new boot number before any command can leave.
+    /// Creates a member from its recovered state. The new incarnation must already be durable, so that no command
+    /// origin is ever used twice.
     /// </summary>
     public Member(MemberOptions options, RecoveredState recovered, ulong seed, StepTime start)
     {
@@ -79,22 +85,22 @@ public sealed class Member
         _nextStatusBroadcastAt = Now;
     }
 
-    /// <summary>The boot number of this start (INVARIANTS 12).</summary>
+    /// <summary>Identifies this start of the member. It is part of the origin of every command.</summary>
     public ulong Incarnation { get; }
 
-    /// <summary>How many inputs of the newest turn were taken: all of them, unless it threw.</summary>
+    /// <summary>How many inputs the last step processed. This is all of them unless the step threw.</summary>
     public int ProcessedInputCount { get; private set; }
 
-    /// <summary>What the next record of the log says beside the order's own.</summary>
+    /// <summary>The metadata that is stored with the next log record.</summary>
     public MemberMetadata Metadata { get; private set; }
 
     public ulong FlushedRecordNumber { get; private set; }
     public LogIndex AppliedIndex { get; private set; }
 
-    /// <summary>Who belongs to the cluster, as far as ordered and applied here.</summary>
+    /// <summary>The latest cluster configuration that this member has applied.</summary>
     public ClusterConfiguration Configuration => _membershipManager.Configuration;
 
-    /// <summary>What is ordered. Only the thread that calls <see cref="Step"/> may touch it.</summary>
+    /// <summary>The replicated state. Only the thread that calls <see cref="Step"/> may access it.</summary>
     public OrdoState State { get; private set; }
 
     /// <summary>The log backend, for inspection. Only the member may drive it.</summary>
@@ -102,7 +108,10 @@ public sealed class Member
 
     public ConsensusRole Role => LogBackend.Status.Role;
 
-    /// <summary>Takes everything that happened since the last turn, and gives what is to be written and sent.</summary>
+    /// <summary>
+    /// Processes the inputs, and returns the records to write and the messages to send. The caller starts that I/O and
+    /// then calls <see cref="EndStep"/>.
+    /// </summary>
     public MemberEffects Step(StepTime time, ReadOnlySpan<MemberInput> inputs)
     {
         if (_isInStep)
@@ -137,7 +146,7 @@ public sealed class Member
     }
 
     /// <summary>
-    /// Applies what was delivered while other members and the disk are at work, and adds to the effects whom to answer.
+    /// Applies the committed entries while the step's I/O is in progress, and adds the results to the step's effects.
     /// </summary>
     public void EndStep()
     {
@@ -193,10 +202,8 @@ public sealed class Member
     public bool IsCutOffFromUpdates =>
         !_hasFreeDiskSpace || LogBackend.Health is { IsAvailable: false } or { IsStalled: true };
 
-    /// <summary>The member stops for good: everybody who still waits gets a failure.</summary>
-    /// <param name="midStep">
-    /// The last turn was not carried out to its end: what it has to say to callers is kept.
-    /// </param>
+    /// <summary>Stops the member permanently, and fails all pending requests.</summary>
+    /// <param name="midStep">Whether the last step was interrupted. If so, its undelivered results are kept.</param>
     public MemberEffects Stop(bool midStep = false)
     {
         if (!midStep)
@@ -230,10 +237,10 @@ public sealed class Member
             PeerStatuses = new Dictionary<MemberId, (MemberStatus, Instant)>(_peerStatuses),
         };
 
-    /// <summary>Whether its state has all that it knows to be committed.</summary>
+    /// <summary>Whether the backend is available and all entries known to be committed are applied.</summary>
     public bool IsCaughtUp => LogBackend.Health.IsAvailable && AppliedIndex >= LogBackend.Status.CommitIndex;
 
-    /// <summary>The same without copies: of the others it tells nothing.</summary>
+    /// <summary>The member's counters. Unlike <see cref="GetInfo"/>, this does not copy the peers' statuses.</summary>
     public MemberStats Statistics => CreateStatistics(LogBackend.Status);
 
     private MemberStats CreateStatistics(LogStatus log) =>
@@ -305,10 +312,11 @@ public sealed class Member
                 _membershipManager.HandleChangeRequest(change, LogBackend, State, Now, _effects);
                 break;
             case PeerRolledBackInput rolledBack:
+                // A report from a replaced generation must not erase what is known about the current one.
                 Metadata = Configuration.FindMember(rolledBack.Peer) is null
                     ? Metadata
                     : Metadata.WithPeerIncarnationUnknown(rolledBack.Peer);
-                break; // An earlier life says nothing of this one.
+                break;
             case FreeSpaceChangedInput freeSpace:
                 LogBackend.HandleInput(input);
                 _hasFreeDiskSpace = freeSpace.HasFreeSpace;
@@ -423,7 +431,7 @@ public sealed class Member
         {
             var busy = new Failure(
                 FailureKind.Unavailable,
-                "Busy: too many reads wait at this member. Retry after a moment."
+                "Busy: too many reads are pending on this member. Retry after a moment."
             );
             _effects.ReadFailures.Add((read.Callback, busy));
         }
@@ -434,7 +442,7 @@ public sealed class Member
         Metadata = Metadata.WithPeerIncarnationRecord(from, status.LastFlushedRecord);
         if (Configuration.FindMember(from) is not { } entry)
         {
-            return; // It was removed, or comes with an entry that is not applied yet.
+            return; // The peer was removed, or the change that adds it has not been applied yet.
         }
 
         _peerStatuses[from] = (status, Now);
@@ -498,7 +506,7 @@ public sealed class Member
         }
     }
 
-    /// <summary>The state says who belongs to the cluster now.</summary>
+    /// <summary>Adopts the cluster configuration in the state, if it is newer.</summary>
     private void UpdateClusterConfiguration()
     {
         var configuration = ReadClusterConfiguration(State);
@@ -549,7 +557,7 @@ public sealed class Member
         _effects.SnapshotToSave = new SnapshotToSave(AppliedIndex, _appliedTerm, State.CreateSnapshot(), isRepair);
     }
 
-    /// <summary>Whether a snapshot at an index covers what is damaged, as far as that is still in the log.</summary>
+    /// <summary>Returns whether a snapshot at an index covers all remaining entries that may be corrupt.</summary>
     private bool SnapshotCoversCorruption(LogIndex index) =>
         _pendingRepairUpToIndex is { } last && index >= LogIndex.Min(last, LogBackend.Status.LastIndex);
 
@@ -603,7 +611,7 @@ public sealed class Member
 
         if (!_hasFreeDiskSpace)
         {
-            LogBackend.TransferLeadership(); // The one chosen last time may not have taken over.
+            LogBackend.TransferLeadership(); // The previous transfer may have failed.
         }
 
         _membershipManager.ProposeAutomaticChange(LogBackend, State.ClusterFeatureLevel, Now);
@@ -645,13 +653,13 @@ public sealed class Member
                 Principal.System
             )
         );
-        _proposedFeatureLevel = failure is null ? level : _proposedFeatureLevel; // What comes behind it from this member is ordered behind it.
+        // A member's commands are applied in order, so later commands can already rely on the new level.
+        _proposedFeatureLevel = failure is null ? level : _proposedFeatureLevel;
         return failure;
     }
 
     public const string StoppingMessage = "This member is stopping. Send the request to another member.";
 
-    /// <summary>Waits for nothing.</summary>
     private sealed class NullCallback : ICommandCallback
     {
         public static NullCallback Instance { get; } = new();

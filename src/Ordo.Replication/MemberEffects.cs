@@ -4,17 +4,20 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>What a turn wants done; valid until the next turn.</summary>
-/// <remarks>The shell writes <see cref="RecordToPersist"/>, sends <see cref="MessagesToSend"/>, has the turn ended, answers callers,
-/// and only then starts the next turn. Everything a message asserts is flushed already; everything an answer says is
-/// flushed on a majority.</remarks>
+/// <summary>The actions that a step requests. They are valid until the next step.</summary>
+/// <remarks>
+/// The event loop starts writing <see cref="RecordToPersist"/>, sends <see cref="MessagesToSend"/>, calls
+/// <see cref="Member.EndStep"/> and then calls <see cref="InvokeCallbacks"/>. Only then may it start the next step.
+/// Messages need not wait for the write, because the votes and acknowledgments in them are already flushed.
+/// </remarks>
 public sealed class MemberEffects
 {
     private (int CommandResults, int CommandFailures, int ReadsToRun, int ReadFailures) _invokedCallbackCounts;
     private bool _hasDeliveredEvents;
 
     /// <summary>
-    /// One record to write and flush; then comes <see cref="LogRecordPersistedInput"/>. One is under way at a time.
+    /// A record to write and flush. Report completion with <see cref="LogRecordPersistedInput"/>. Only one record is in
+    /// progress at a time.
     /// </summary>
     public LogRecord? RecordToPersist { get; set; }
 
@@ -23,47 +26,55 @@ public sealed class MemberEffects
     /// <summary>I/O for the driver of the log backend, other than log records and peer messages.</summary>
     public List<LogBackendRequest> BackendRequests { get; } = [];
 
-    /// <summary>The events of the commands that this step has applied, and of installed snapshots, in log order.</summary>
+    /// <summary>The events of this step's commands and installed snapshots, in log order.</summary>
     public List<StateEvent> Events { get; } = [];
 
     public List<(ICommandCallback Callback, CommandResult Result, ulong Position)> CommandResults { get; } = [];
     public List<(ICommandCallback Callback, Failure Failure)> CommandFailures { get; } = [];
     public List<(IStateReadCallback Callback, Failure Failure)> ReadFailures { get; } = [];
 
-    /// <summary>Reads to be run on <see cref="Member.State"/> before the next turn.</summary>
+    /// <summary>The reads to run on <see cref="Member.State"/> before the next step.</summary>
     public List<IStateReadCallback> ReadsToRun { get; } = [];
 
-    /// <summary>A snapshot to verify and write beside the loop; then comes <see cref="SnapshotSavedInput"/>.</summary>
+    /// <summary>
+    /// A snapshot to verify and write in the background. Report completion with <see cref="SnapshotSavedInput"/>.
+    /// </summary>
     public SnapshotToSave? SnapshotToSave { get; set; }
 
     /// <summary>
-    /// Read the next piece of what is on the disk again; <see cref="DiskCorruptionFoundInput"/> comes if it is damaged.
+    /// Whether to verify the next part of the member's files. Report corruption with
+    /// <see cref="DiskCorruptionFoundInput"/>.
     /// </summary>
     public bool ShouldScrub { get; set; }
 
-    /// <summary>Open the newest snapshot; then comes <see cref="SnapshotOpenedInput"/>.</summary>
+    /// <summary>Whether to open the latest snapshot. Report it with <see cref="SnapshotOpenedInput"/>.</summary>
     public bool ShouldOpenSnapshot { get; set; }
 
-    /// <summary>Read parts of the open snapshot; then comes a <see cref="SnapshotPartReadInput"/> for each.</summary>
+    /// <summary>
+    /// The parts to read from the open snapshot. Report each with <see cref="SnapshotPartReadInput"/>.
+    /// </summary>
     public List<(MemberId To, long Offset)> SnapshotPartsToRead { get; } = [];
 
-    /// <summary>Close the open snapshot.</summary>
     public bool ShouldCloseSnapshot { get; set; }
 
-    /// <summary>Write these parts of the leader's snapshot, and read them into a state; then come
-    /// <see cref="SnapshotPartWrittenInput"/> and, behind the last one, <see cref="SnapshotInstalledInput"/>.</summary>
+    /// <summary>
+    /// The received snapshot parts to write and load. Report each with <see cref="SnapshotPartWrittenInput"/>, and then
+    /// the complete snapshot with <see cref="SnapshotInstalledInput"/>.
+    /// </summary>
     public List<SnapshotPart> SnapshotPartsToWrite { get; } = [];
 
-    /// <summary>Other members take part from now on: connect to them, and to nobody else.</summary>
+    /// <summary>A newly applied configuration. The host must connect to its members and disconnect others.</summary>
     public ClusterConfiguration? NewConfiguration { get; set; }
 
-    /// <summary>When the member wants a turn even if nothing happens.</summary>
+    /// <summary>When the member needs a step even if no input arrives.</summary>
     public Instant NextStepAt { get; set; }
 
-    /// <summary>Delivers the events to the listener, and then the results, failures and reads to their callbacks.</summary>
+    /// <summary>
+    /// Delivers the events to the listener, and then the results, failures and reads to their callbacks.
+    /// </summary>
     /// <remarks>
-    /// The events come first, so that no client sees a change in a reply before it has been notified of that change. If a
-    /// callback throws, another call continues with the next callback.
+    /// The events come first, so that no client sees a change in a reply before it has been notified of that change. If
+    /// a callback throws, another call continues with the next callback.
     /// </remarks>
     public void InvokeCallbacks(IStateView state, IStateListener listener)
     {
@@ -120,12 +131,14 @@ public sealed class MemberEffects
 }
 
 /// <summary>The state after the entry at <paramref name="Index"/>.</summary>
-/// <param name="IsRepair">Whether it is written also when there is one of that index: that one may be damaged.</param>
+/// <param name="IsRepair">Whether to overwrite an existing snapshot at the same index, which may be corrupt.</param>
 public sealed record SnapshotToSave(LogIndex Index, Term Term, StateSnapshot StateSnapshot, bool IsRepair = false);
 
-/// <summary>What a member tells the others of itself, now and then.</summary>
-/// <param name="LastFlushedRecord">Its start, and the newest record that is flushed (INVARIANTS 9).</param>
-/// <param name="StateHash">The hash of its state after <paramref name="AppliedIndex"/> (INVARIANTS 9b).</param>
+/// <summary>The status that a member periodically sends to its peers.</summary>
+/// <param name="LastFlushedRecord">
+/// The member's incarnation and last flushed record. Peers store it to detect a rolled-back data directory.
+/// </param>
+/// <param name="StateHash">The hash of the state at <paramref name="AppliedIndex"/>, which peers compare.</param>
 /// <param name="QuotaCapacity">The largest quotas that the member can honor.</param>
 public sealed record MemberStatus(
     ConsensusRole Role,
@@ -137,7 +150,7 @@ public sealed record MemberStatus(
 ) : PeerMessage;
 
 /// <summary>
-/// Commands of one origin, in a row from number <paramref name="FirstCommandNumber"/>, on their way to the leader.
+/// Commands that a member forwards to the leader, numbered consecutively from <paramref name="FirstCommandNumber"/>.
 /// </summary>
 public sealed record ForwardedCommands(
     ulong Incarnation,
@@ -145,11 +158,13 @@ public sealed record ForwardedCommands(
     IReadOnlyList<ReadOnlyMemory<byte>> Commands
 ) : PeerMessage;
 
-/// <summary>The leader has taken the origin's commands only up to the one before <paramref name="ExpectedCommandNumber"/>.</summary>
+/// <summary>
+/// Reports that the leader has accepted only the commands before <paramref name="ExpectedCommandNumber"/>.
+/// </summary>
 /// <param name="HasMissingCommands">
-/// Earlier commands are missing: they are sent again at once. Otherwise the leader takes none at the moment.
+/// True if earlier commands are missing and must be resent at once. False if the leader cannot accept the commands now.
 /// </param>
-/// <param name="Reason">What to tell clients meanwhile; null when waiting is enough.</param>
+/// <param name="Reason">The error for new commands in the meantime, or null if they should wait.</param>
 public sealed record ForwardRejected(
     ulong Incarnation,
     ulong ExpectedCommandNumber,

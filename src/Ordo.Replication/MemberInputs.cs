@@ -4,14 +4,14 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>Something that happened to a member since its last turn.</summary>
+/// <summary>An event or request that a member processes in its next step.</summary>
 public abstract record MemberInput
 {
     /// <summary>Answers the caller, if there is one, of an input that the member will never process.</summary>
     public virtual void Reject(in Failure failure) { }
 }
 
-/// <summary>A client's command; when the deadline passes it fails.</summary>
+/// <summary>A client's command. It fails if it has no result by the deadline.</summary>
 public sealed record SubmitCommandInput(
     ICommandCallback Callback,
     Command Command,
@@ -23,7 +23,7 @@ public sealed record SubmitCommandInput(
     public override void Reject(in Failure failure) => Callback.OnFailed(failure);
 }
 
-/// <summary>A client's read: linearizable, or of whatever this member has.</summary>
+/// <summary>A client's read. It is linearizable unless it is local, in which case it may be stale.</summary>
 public sealed record ReadInput(IStateReadCallback Callback, bool IsLocal, Instant Deadline) : MemberInput
 {
     public override void Reject(in Failure failure) => Callback.OnFailed(failure);
@@ -37,10 +37,10 @@ public sealed record PeerConnectedInput(MemberId Peer) : MemberInput;
 /// <summary>The connection from a peer is closed.</summary>
 public sealed record PeerDisconnectedInput(MemberId Peer) : MemberInput;
 
-/// <summary>A peer has greeted: one that takes part, or one whose new directory is awaited.</summary>
+/// <summary>A handshake has arrived from an active peer, or from one that waits to join or to be replaced.</summary>
 public sealed record HandshakeReceivedInput(Handshake Handshake) : MemberInput;
 
-/// <summary>Somebody wants another membership; the leader's caller hears when it is in force.</summary>
+/// <summary>A request to change the membership. It completes when the leader has applied the change.</summary>
 public sealed record MembershipChangeInput(ICommandCallback Callback, MembershipChange Change, Principal Principal)
     : MemberInput
 {
@@ -50,42 +50,39 @@ public sealed record MembershipChangeInput(ICommandCallback Callback, Membership
 /// <summary>A peer has found that its directory is an older copy.</summary>
 public sealed record PeerRolledBackInput(MemberId Peer) : MemberInput;
 
-/// <summary>
-/// The batch under way is flushed, as a record; <paramref name="HasFreeSpace"/>: the disk has room for more (INVARIANTS 7).
-/// </summary>
+/// <summary>The pending log record has been flushed.</summary>
+/// <param name="HasFreeSpace">Whether the disk has space for another record.</param>
 public sealed record LogRecordPersistedInput(long PersistId, ulong RecordNumber, bool HasFreeSpace) : MemberInput;
 
-/// <summary>The disk has room again, or has none left.</summary>
+/// <summary>The disk has become full, or has free space again.</summary>
 public sealed record FreeSpaceChangedInput(bool HasFreeSpace) : MemberInput;
 
-/// <summary>A snapshot of this member's state is durable; or it could not be written, and the log stays.</summary>
+/// <summary>An attempt to save a snapshot has ended. If it failed, the log must not be truncated.</summary>
 public sealed record SnapshotSavedInput(LogIndex Index, bool Succeeded) : MemberInput;
 
-/// <summary>Something on the disk is damaged, while the member still knows all that was there.</summary>
-/// <param name="Summary">What and where, as a sentence.</param>
+/// <summary>A file is corrupt. The state in memory is intact, so a new snapshot can replace the file.</summary>
+/// <param name="Summary">A sentence that describes the corruption and its location.</param>
 public sealed record DiskCorruptionFoundInput(string Summary) : MemberInput;
 
-/// <summary>A snapshot is wanted now: of all that is applied, or newer.</summary>
+/// <summary>Requests a snapshot that covers at least all entries that have been applied.</summary>
 public sealed record SnapshotDueInput : MemberInput;
 
-/// <summary>The newest snapshot is open, for a follower that needs it; its bytes are not read yet.</summary>
+/// <summary>The latest snapshot has been opened for a transfer. The part contains no data.</summary>
 public sealed record SnapshotOpenedInput(SnapshotPart Snapshot) : MemberInput;
 
 /// <summary>A part of the open snapshot, read for a follower.</summary>
 public sealed record SnapshotPartReadInput(MemberId To, SnapshotPart Part) : MemberInput;
 
-/// <summary>The disk has taken the parts of the leader's snapshot up to <paramref name="EndOffset"/>.</summary>
+/// <summary>The incoming snapshot has been written up to <paramref name="EndOffset"/>.</summary>
 public sealed record SnapshotPartWrittenInput(LogIndex Index, long EndOffset) : MemberInput;
 
 /// <summary>A snapshot from the leader is durable here, and this is its state.</summary>
 public sealed record SnapshotInstalledInput(LogIndex Index, Term Term, OrdoState State) : MemberInput;
 
-/// <summary>
-/// A snapshot from the leader found no room on the disk: it was not installed, and comes again after a while.
-/// </summary>
+/// <summary>The incoming snapshot did not fit on the disk. The leader sends it again later.</summary>
 public sealed record SnapshotInstallFailedInput(LogIndex Index) : MemberInput;
 
-/// <summary>Hand leadership to another member, if this one leads; none named: to whoever suits best.</summary>
+/// <summary>Asks a leader to transfer leadership to the given member, or by default to the best candidate.</summary>
 public sealed record TransferLeadershipInput(MemberId To = default) : MemberInput;
 
 /// <summary>

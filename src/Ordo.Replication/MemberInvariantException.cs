@@ -1,4 +1,4 @@
 namespace Ordo.Replication;
 
-/// <summary>A rule of the member does not hold: memory, disk or code is broken, and the member must stop.</summary>
+/// <summary>The member must stop, because an invariant is violated or its data directory cannot be used.</summary>
 public sealed class MemberInvariantException(string message) : Exception(message);

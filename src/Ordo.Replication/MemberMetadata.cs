@@ -4,27 +4,30 @@ using Ordo.Primitives;
 namespace Ordo.Replication;
 
 /// <summary>
-/// One start of a member over its directory, and a record of its log: the first it wrote, or the newest flushed one.
+/// An incarnation (one start of a member) and a log record number. In a directory's identity, the number is the first
+/// record of that start. In a status or handshake, it is the last flushed record.
 /// </summary>
+/// <remarks>
+/// From high to low, an incarnation has 20 bits of generation, a 20-bit start counter and 24 random bits.
+/// </remarks>
 public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordNumber)
 {
-    /// <summary>
-    /// So many bits are random, so that starts over copies of one directory differ (INVARIANTS 9); the others count.
-    /// </summary>
+    /// <summary>The random bits distinguish starts from different copies of the same directory.</summary>
     private const int RandomBitCount = 24;
 
     /// <summary>
-    /// How often the members of a cluster can change: the highest bits of a boot number tell the life of its member.
+    /// The highest generation that fits in an incarnation. This also limits the number of configuration changes.
     /// </summary>
     public const int MaxGeneration = 0xF_FFFF;
 
-    private const int GenerationShift = 44; // Below it are the random bits, and a million starts.
+    private const int GenerationShift = 44;
 
-    /// <summary>Stands for a member that has run but whose starts are unknown. Real boot numbers are higher.</summary>
+    /// <summary>Represents a member that has run but whose starts are unknown. Real incarnations are higher.</summary>
     public static IncarnationRecord Unknown => new(Incarnation: 1, RecordNumber: 0);
 
     /// <summary>
-    /// Every boot number of a life is above this one, and so above those of the lives before (INVARIANTS 12).
+    /// Returns a value that is below all incarnations of the member's generation and above those of earlier
+    /// generations.
     /// </summary>
     public static ulong GetBaseIncarnation(MemberId member) => (ulong)member.Generation << GenerationShift;
 
@@ -42,7 +45,8 @@ public readonly record struct IncarnationRecord(ulong Incarnation, ulong RecordN
 }
 
 /// <summary>
-/// What a member writes with each record of its log: the cluster's age, and what the others have shown to have flushed.
+/// The data that a member stores with every log record. It consists of the cluster time and the last flushed record
+/// that each peer has reported.
 /// </summary>
 public sealed record MemberMetadata(
     ClusterTimeCheckpoint ClusterTimeCheckpoint,
@@ -55,11 +59,12 @@ public sealed record MemberMetadata(
         checkpoint == ClusterTimeCheckpoint ? this : this with { ClusterTimeCheckpoint = checkpoint };
 
     /// <summary>
-    /// The same with what another member has flushed, if that is news; messages of its earlier starts may come late.
+    /// Returns the metadata with a peer's last flushed record. An older report is ignored, because messages from an
+    /// earlier incarnation can arrive late.
     /// </summary>
     public MemberMetadata WithPeerIncarnationRecord(MemberId member, IncarnationRecord flushed)
     {
-        member = member.WithoutGeneration; // A later life has higher boot numbers.
+        member = member.WithoutGeneration; // A later generation has higher incarnations.
         var known = PeerIncarnationRecords.GetValueOrDefault(member);
         return (flushed.Incarnation, flushed.RecordNumber).CompareTo((known.Incarnation, known.RecordNumber)) <= 0
             ? this
@@ -73,7 +78,8 @@ public sealed record MemberMetadata(
     }
 
     /// <summary>
-    /// The same without a member that ran over an old copy: what it told then is not in its newest directory.
+    /// Returns the metadata without the reports of a peer that ran on a rolled-back directory. Those reports would make
+    /// the peer's correct directory appear to be rolled back as well.
     /// </summary>
     /// <remarks>
     /// The fact that the member has run is kept. Otherwise a named cluster would accept it with an empty directory.
@@ -89,7 +95,7 @@ public sealed record MemberMetadata(
             }
             : this;
 
-    /// <summary>What another member has shown to have flushed; the default when nothing is known.</summary>
+    /// <summary>Returns the last flushed record that a peer has reported, or the default value.</summary>
     public IncarnationRecord GetPeerIncarnationRecord(MemberId member) =>
         PeerIncarnationRecords.GetValueOrDefault(member.WithoutGeneration);
 

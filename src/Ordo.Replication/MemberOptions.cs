@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>How one member behaves, the same in production and in the simulator.</summary>
+/// <summary>The options of a member, used by both the server and the simulator.</summary>
 public sealed record MemberOptions
 {
     public const long DefaultMaxPendingCommandBytes = 64L * 1024 * 1024;
@@ -12,29 +12,31 @@ public sealed record MemberOptions
 
     public ILogBackendFactory LogBackend { get; init; } = RaftLogBackendFactory.Instance;
 
-    /// <summary>Whether it speaks TLS to members that do.</summary>
+    /// <summary>Whether the member can use TLS on peer connections.</summary>
     public bool SupportsPeerTls { get; init; }
 
     /// <summary>
-    /// The most commands that wait here; more are refused as busy. Four times the largest load that is measured.
+    /// The maximum number of pending commands. Further commands fail as unavailable. The default is four times the
+    /// largest benchmark load.
     /// </summary>
     public int MaxPendingCommands { get; init; } = 16_384;
 
-    /// <summary>The most bytes of commands that left this member without a result yet.</summary>
+    /// <summary>The maximum total size of the pending commands.</summary>
     public long MaxPendingCommandBytes { get; init; } = DefaultMaxPendingCommandBytes;
 
     public int MaxPendingReads { get; init; } = 16_384;
 
     /// <summary>
-    /// Who belonged to the cluster when this member joined it, with what the configuration says of their addresses.
+    /// The configuration to use while the state contains none. Missing addresses are filled in from the settings.
     /// </summary>
     public required ClusterConfiguration InitialConfiguration { get; init; }
 
-    /// <summary>The most bytes of commands in one forwarded message; one larger command travels alone.</summary>
+    /// <summary>The maximum size of the commands in one forwarded message. A larger command is sent alone.</summary>
     public int MaxForwardedBatchBytes { get; init; } = 512 * 1024;
 
     /// <summary>
-    /// How much is delivered between two snapshots: less than a second of replay, and twice that as log on disk.
+    /// How many bytes of entries are applied between snapshots. With the default, replay takes less than a second. The
+    /// log on disk can be twice this size.
     /// </summary>
     public long SnapshotIntervalBytes { get; init; } = 16L * 1024 * 1024;
 
@@ -47,15 +49,15 @@ public sealed record MemberOptions
     /// <summary>The largest quotas that this member can honor. The smallest member sets the cluster's.</summary>
     public Quotas QuotaCapacity { get; init; } = Quotas.Default;
 
-    /// <summary>How many entries stay in memory behind a snapshot, for followers that are a little behind.</summary>
+    /// <summary>How many entries a snapshot leaves in memory, for followers that lag slightly.</summary>
     public int MaxEntriesRetainedAfterSnapshot { get; init; } = 10_000;
 
-    /// <summary>The most that these entries may weigh: with commands of the largest size, sixteen of them.</summary>
+    /// <summary>The maximum total size of those entries. The default holds 16 commands of the largest size.</summary>
     public long MaxBytesRetainedAfterSnapshot { get; init; } = 16L * 1024 * 1024;
 
-    /// <summary>How long a forwarded command or a barrier may stay without progress until it is sent again.</summary>
+    /// <summary>How long to wait for progress before resending a forwarded command or a read barrier.</summary>
     public TimeSpan ResendTimeout { get; init; } = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>How often a member tells the others its role and position.</summary>
+    /// <summary>How often a member sends its status to its peers.</summary>
     public TimeSpan StatusBroadcastInterval { get; init; } = TimeSpan.FromMilliseconds(500);
 }

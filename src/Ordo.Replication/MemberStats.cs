@@ -2,8 +2,8 @@ using Ordo.Raft;
 
 namespace Ordo.Replication;
 
-/// <summary>Where a member stands after a turn, in plain numbers. A value, so that each turn can leave one.</summary>
-/// <param name="LeaderId">The member that leads; 0 while none is known.</param>
+/// <summary>A member's counters after a step. This is a struct, so that a step does not allocate for it.</summary>
+/// <param name="LeaderId">The number of the leader, or 0 if no leader is known.</param>
 /// <param name="LeaderChangeCount">How many leaders this member has followed or been.</param>
 /// <param name="IsBackendHealthy">Whether the member can have commands committed.</param>
 public readonly record struct MemberStats(

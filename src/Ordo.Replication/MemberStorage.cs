@@ -5,16 +5,21 @@ using Ordo.Storage;
 
 namespace Ordo.Replication;
 
-/// <summary>What a member keeps on its disk, in its own words: the records of its log, and its snapshots.</summary>
-/// <remarks>The log belongs to one thread (production) or to the world's loop (simulator); snapshots may be written and
-/// read on another one meanwhile. When one cannot be written, for want of room or because of a stop, the one before
-/// stays.</remarks>
+/// <summary>Stores a member's log records and snapshots.</summary>
+/// <remarks>
+/// Only one thread may use the log. Other threads may write and read snapshots at the same time. If a full disk or a
+/// shutdown interrupts a snapshot, the previous snapshot remains valid.
+/// </remarks>
 public sealed class MemberStorage : IDisposable
 {
-    private const int MaxSnapshotPartBytes = 1024 * 1024; // Of a snapshot in memory; less where segments of the log are smaller.
+    /// <summary>The maximum size of a snapshot part. The size of a log segment also limits it.</summary>
+    private const int MaxSnapshotPartBytes = 1024 * 1024;
 
-    private const int ScrubBatchBytes = 2 * 1024 * 1024; // That are read again each time: with the member's interval, a megabyte a second,
-    private const int ScrubBufferBytes = 64 * 1024; // in pieces behind which no flush waits long.
+    /// <summary>With one batch every two seconds, the scrub reads 1 MiB per second.</summary>
+    private const int ScrubBatchBytes = 2 * 1024 * 1024;
+
+    /// <summary>The scrub uses small reads, so that it does not delay a flush for long.</summary>
+    private const int ScrubBufferBytes = 64 * 1024;
 
     private readonly IDisk _disk;
     private readonly ModuleSet _modules;
@@ -52,7 +57,8 @@ public sealed class MemberStorage : IDisposable
         {
             var record = LogRecord.TryRead(payload.ToArray())
                 ?? throw new MemberInvariantException(
-                    $"Record {number} of the log is whole, but makes no sense to this version."
+                    $"Log record {number} has a valid checksum, but this version of Ordo cannot read it. "
+                        + "Run the version that wrote it."
                 );
             replay.ReplayRecord(record);
             TrackRecordAndSegmentBounds(segmentGeneration, record);
@@ -67,20 +73,19 @@ public sealed class MemberStorage : IDisposable
         );
     }
 
-    /// <summary>What was found at start. The new boot number is durable.</summary>
+    /// <summary>The state that was recovered at startup. Its new incarnation is durable.</summary>
     public RecoveredState RecoveredState { get; }
 
     public int LogSegmentCount => _wal.SegmentCount;
     public ulong FlushedRecordNumber => _wal.FlushedRecordNumber;
     public long FlushedBytes => _wal.FlushedBytes;
 
-    /// <summary>Whether the next batch can be written for certain.</summary>
+    /// <summary>Whether the disk has space for a record of the maximum size.</summary>
     public bool HasFreeSpace => !_isDiskFull || _wal.HasCapacityFor(_maxRecordPayloadBytes);
 
-    /// <summary>
-    /// Reads what the directory holds, and makes the next boot number durable with <paramref name="random"/> in it.
-    /// </summary>
-    /// <param name="baseIncarnation">That of the member's life (<see cref="IncarnationRecord.GetBaseIncarnation"/>).</param>
+    /// <summary>Recovers the state from the directory, and flushes a record with a new incarnation.</summary>
+    /// <param name="random">The random bits of the new incarnation.</param>
+    /// <param name="baseIncarnation">The result of <see cref="IncarnationRecord.GetBaseIncarnation"/>.</param>
     /// <param name="modules">The modules of the state, or null for those of the product.</param>
     public static MemberStorage Open(
         IDisk disk,
@@ -127,9 +132,8 @@ public sealed class MemberStorage : IDisposable
         return storage;
     }
 
-    /// <summary>
-    /// Writes one batch, to be followed by <see cref="FlushLog"/>. False when the disk is full: nothing was written.
-    /// </summary>
+    /// <summary>Writes a record, which is durable only after <see cref="FlushLog"/>.</summary>
+    /// <returns>False if the disk is full. Nothing was written in that case.</returns>
     public bool TryWriteRecord(LogRecord record)
     {
         WriteAheadLog.ResetBufferAndReserveHeader(_recordBuffer);
@@ -146,7 +150,7 @@ public sealed class MemberStorage : IDisposable
 
     public void FlushLog() => _wal.Flush();
 
-    /// <summary>One step towards the next segment, ahead of time. True when nothing is left to do for now.</summary>
+    /// <summary>Preallocates part of the next segment. Returns true if it is complete or the disk is full.</summary>
     public bool PreallocateSpareSegment()
     {
         var state = _wal.PreallocateSpareSegmentChunk();
@@ -154,12 +158,13 @@ public sealed class MemberStorage : IDisposable
         return state is SpareSegmentState.Ready or SpareSegmentState.DiskFull;
     }
 
-    /// <summary>See <see cref="WriteAheadLog.AppendAndFlushEmptyTailRecord"/>; for times without work.</summary>
+    /// <summary>Marks the end of an idle log. See <see cref="WriteAheadLog.AppendAndFlushEmptyTailRecord"/>.</summary>
     public void AppendTailMarker() => _wal.AppendAndFlushEmptyTailRecord();
 
-    /// <summary>Frees the segments that hold nothing behind a durable snapshot.</summary>
+    /// <summary>Releases the segments whose entries are all covered by a durable snapshot.</summary>
     /// <remarks>
-    /// A damaged one goes too when no more is written to it: term and vote stand in the next one before (INVARIANTS 8).
+    /// A corrupt active segment is released too. The term and the vote are first flushed to a new segment, so that they
+    /// are not lost.
     /// </remarks>
     public void ReleaseSegmentsUpTo(LogIndex snapshotIndex)
     {
@@ -185,18 +190,15 @@ public sealed class MemberStorage : IDisposable
         );
     }
 
-    /// <summary>
-    /// Reads the next piece of everything that is on the disk again. It may run beside all other work.
-    /// </summary>
-    /// <exception cref="CorruptFileException">
-    /// There is something else than was written. The state in memory still makes up for it.
-    /// </exception>
+    /// <summary>Verifies the next part of the snapshot and the log. It may run concurrently with writes.</summary>
+    /// <exception cref="CorruptFileException">A file is corrupt. The state in memory is not affected.</exception>
     public void ScrubNextBatch()
     {
         _scrubBuffer ??= new byte[Math.Min(ScrubBufferBytes, _snapshotPartBytes)];
         var progress = _scrubEnumerator
             ?? _snapshotStore.Scrub(_scrubBuffer).Concat(_wal.Scrub(_scrubBuffer)).GetEnumerator();
-        _scrubEnumerator = null; // At the end, and after damage, it begins with the snapshot again: under load the log never comes to an end.
+        // After a complete pass or an error, the next call starts again with the snapshot.
+        _scrubEnumerator = null;
         try
         {
             for (var read = 0; read < ScrubBatchBytes; read += progress.Current)
@@ -211,11 +213,11 @@ public sealed class MemberStorage : IDisposable
         }
         catch (IOException)
         {
-            // Most likely a file was of no use any more, and went. Whatever it was, the next look tells.
+            // The file was probably deleted because it is obsolete. The next pass checks the remaining files.
         }
         catch (CorruptFileException exception) when (!_disk.ListFiles().Contains(exception.FileName))
         {
-            // The same; and it may be in use again.
+            // The file was released during the read, and may have been recycled as a new segment.
         }
         catch (CorruptLogException exception)
         {
@@ -224,18 +226,19 @@ public sealed class MemberStorage : IDisposable
         }
     }
 
-    /// <summary>Checks a state against its hash (INVARIANTS 3) and writes it as the newest snapshot.</summary>
+    /// <summary>Verifies a state against its hash to detect memory corruption, and saves it as a snapshot.</summary>
     public void SaveSnapshot(SnapshotToSave snapshot, CancellationToken stop = default)
     {
         if (IsCoveredBySnapshot(snapshot.IsRepair ? snapshot.Index + 1 : snapshot.Index))
         {
-            snapshot.StateSnapshot.VerifyContentHash(); // The leader's snapshot, installed while this one waited for its turn, holds all of it.
+            // A snapshot from the leader was installed while this job was queued, and it covers this index.
+            snapshot.StateSnapshot.VerifyContentHash();
             return;
         }
 
         if (_incomingSnapshot?.LastIncludedIndex <= (ulong)snapshot.Index.Value)
         {
-            DiscardIncomingSnapshot(); // This one holds all of it.
+            DiscardIncomingSnapshot(); // The local snapshot covers everything in the incoming one.
         }
 
         _snapshotStore.Save((ulong)snapshot.Index.Value, (ulong)snapshot.Term.Value, writer =>
@@ -247,12 +250,12 @@ public sealed class MemberStorage : IDisposable
         );
     }
 
-    /// <summary>Opens the newest snapshot for <see cref="ReadSnapshotPart"/>, and says which one it is.</summary>
+    /// <summary>Opens the latest snapshot for <see cref="ReadSnapshotPart"/>, and returns its metadata.</summary>
     public SnapshotPart OpenLatestSnapshot()
     {
         CloseSnapshot();
         _openSnapshotReader = _snapshotStore.TryOpenLatest()
-            ?? throw new MemberInvariantException("A snapshot is asked for before there is one.");
+            ?? throw new MemberInvariantException("Cannot open the latest snapshot, because no snapshot exists.");
         return CreateSnapshotPart(_openSnapshotReader.Info, offset: 0, default);
     }
 
@@ -260,7 +263,7 @@ public sealed class MemberStorage : IDisposable
     public SnapshotPart ReadSnapshotPart(long offset)
     {
         var reader = _openSnapshotReader
-            ?? throw new MemberInvariantException("A part of a snapshot is asked for, and none is open.");
+            ?? throw new MemberInvariantException("Cannot read a snapshot part, because no snapshot is open.");
         var bytes = new byte[Math.Min(_snapshotPartBytes, reader.Info.StateSizeBytes - offset)];
         reader.Read(offset, bytes);
         return CreateSnapshotPart(reader.Info, offset, bytes);
@@ -290,10 +293,9 @@ public sealed class MemberStorage : IDisposable
         }
     }
 
-    /// <summary>
-    /// Takes the next part of a snapshot of the leader. False: it belongs to one that is of no use any more.
-    /// </summary>
-    /// <param name="state">With the last part, which makes the snapshot durable: its state.</param>
+    /// <summary>Writes the next part of an incoming snapshot. The last part makes the snapshot durable.</summary>
+    /// <param name="state">The state in the snapshot after the last part, and null otherwise.</param>
+    /// <returns>False if the part is out of order or its snapshot is obsolete.</returns>
     public bool TryWriteIncomingSnapshotPart(SnapshotPart part, out OrdoState? state, CancellationToken stop = default)
     {
         stop.ThrowIfCancellationRequested();
@@ -352,7 +354,7 @@ public sealed class MemberStorage : IDisposable
             bytes
         );
 
-    /// <summary>The state of the newest snapshot, or that of the beginning.</summary>
+    /// <summary>Loads the latest snapshot, or returns an empty state if no snapshot exists.</summary>
     private OrdoState LoadStateFromSnapshot()
     {
         using var reader = _snapshotStore.TryOpenLatest();

@@ -3,52 +3,51 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>What somebody wants changed about who takes part.</summary>
-/// <param name="MemberNumber">The number of the member that is meant.</param>
+/// <summary>A requested change to the members of the cluster.</summary>
+/// <param name="MemberNumber">The number of the affected member.</param>
 public abstract record MembershipChange(int MemberNumber)
 {
-    /// <summary>
-    /// A member that has just been started joins, with a vote once it has caught up, or as a learner for good.
-    /// </summary>
+    /// <summary>Adds a running member. Unless it is to remain a learner, it votes once it has caught up.</summary>
     public sealed record AddMember(Handshake NewMemberHandshake, bool IsLearner)
         : MembershipChange(NewMemberHandshake.From.Value);
 
-    /// <summary>A learner gets a vote.</summary>
+    /// <summary>Makes a learner a voter.</summary>
     public sealed record PromoteLearner(int MemberNumber) : MembershipChange(MemberNumber);
 
-    /// <summary>The cluster goes on without a member.</summary>
+    /// <summary>Removes a member from the cluster.</summary>
     public sealed record RemoveMember(int MemberNumber) : MembershipChange(MemberNumber);
 
-    /// <summary>The directory of a member is lost: it is awaited with a new one.</summary>
+    /// <summary>Lets a member that has lost its data directory rejoin with an empty one.</summary>
     public sealed record ReplaceMember(int MemberNumber) : MembershipChange(MemberNumber);
 }
 
 /// <summary>
-/// The roster in force, and what a leader does about it: one step at a time, each a roster that is ordered (thesis §4).
+/// Holds the current cluster configuration and, on the leader, proposes changes to it one at a time (Ongaro,
+/// "Consensus: Bridging Theory and Practice", chapter 4).
 /// </summary>
-/// <remarks>A member that is to vote comes by steps: awaited, learner, voter. Each stands in the roster, so that
-/// whoever leads then goes on with the next. The vote of a lost directory is gone for good before the new one takes
-/// part: no two with one number count.</remarks>
-/// <param name="isSecure">Whether this member speaks TLS to others.</param>
+/// <remarks>
+/// A replaced member first waits to join, then becomes a learner, and finally becomes a voter. Each stage is committed
+/// as a configuration, so a new leader can continue the process. The old directory loses its vote before the new one
+/// joins, so two directories with the same member number never both count toward a quorum.
+/// </remarks>
+/// <param name="isSecure">Whether this member can use TLS on peer connections.</param>
 internal sealed class MembershipManager(MemberId self, ClusterConfiguration configuration, bool isSecure)
 {
-    /// <summary>
-    /// How long a word of somebody says that it is there: members tell how they stand twice a second.
-    /// </summary>
+    /// <summary>How long a peer counts as alive after its last status. Peers send one twice a second.</summary>
     private static readonly TimeSpan LivenessTimeout = TimeSpan.FromSeconds(2);
 
     private const string ChangeInProgressMessage =
-        "Another change of the members is under way. See 'ordo cluster status', and ask again when it is done.";
+        "Another membership change is in progress. Check 'ordo cluster status', and retry when it has finished.";
     private const string LeaderChangedMessage =
-        "Another member leads now, and may or may not have made the change. See 'ordo cluster status'.";
+        "The leader changed, so the outcome of the membership change is unknown. Check 'ordo cluster status'.";
 
     private readonly Dictionary<int, (Handshake Handshake, Instant ReceivedAt)> _lastHandshakeByMemberNumber = [];
     private readonly Dictionary<MemberId, Instant> _lastSeenAtByMember = [];
     private readonly Dictionary<MemberId, int> _maxFeatureLevelByMember = [];
     private ICommandCallback? _pendingChangeCallback;
-    private long _proposedConfigurationVersion; // The version of the last roster that this leader put into the log.
+    private long _proposedConfigurationVersion;
 
-    /// <summary>The newest one that is ordered and applied here.</summary>
+    /// <summary>The latest configuration that this member has applied.</summary>
     public ClusterConfiguration Configuration { get; private set; } = configuration;
 
     private bool IsChangeInProgress => _proposedConfigurationVersion > Configuration.Version;
@@ -64,10 +63,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
 
     public void RecordMemberSeen(MemberId member, Instant now) => _lastSeenAtByMember[member] = now;
 
-    /// <summary>A member's connection is closed: most likely its process has ended.</summary>
+    /// <summary>Stops counting a peer as alive, because a closed connection usually means that it stopped.</summary>
     public void OnPeerDisconnected(MemberId member) => _lastSeenAtByMember.Remove(member);
 
-    /// <summary>The members besides this one that do not know a feature level, or have not been seen.</summary>
+    /// <summary>Returns the other members that do not support a feature level or have sent no handshake.</summary>
     public IEnumerable<(MemberId Member, bool IsSeen)> GetMembersBelowFeatureLevel(int level) =>
         Configuration
             .Members.Where(entry =>
@@ -77,7 +76,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             )
             .Select(entry => (entry.Id, _maxFeatureLevelByMember.ContainsKey(entry.Id)));
 
-    /// <summary>Somebody asks for a change, and hears when it is in force, or why it cannot be.</summary>
+    /// <summary>Validates and proposes a change. The request completes when the change has been applied.</summary>
     public void HandleChangeRequest(
         MembershipChangeInput request,
         ILogBackend log,
@@ -102,7 +101,8 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         }
         else if (next is null)
         {
-            effects.CommandResults.Add((request.Callback, CommandResult.Ok(), state.Position)); // It is so already.
+            // The configuration already matches the request.
+            effects.CommandResults.Add((request.Callback, CommandResult.Ok(), state.Position));
         }
         else if (TryProposeConfiguration(next, log))
         {
@@ -113,13 +113,16 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             effects.CommandFailures.Add(
                 (
                     request.Callback,
-                    new Failure(FailureKind.Unavailable, "The leader takes nothing at the moment. Retry.")
+                    new Failure(FailureKind.Unavailable, "The leader cannot accept a membership change now. Retry.")
                 )
             );
         }
     }
 
-    /// <summary>The leader takes the next step towards what is wanted, if there is one.</summary>
+    /// <summary>
+    /// Proposes the next change that needs no operator, if this member is the leader. Such a change replaces a corrupt
+    /// member, admits or promotes a member, or makes TLS mandatory.
+    /// </summary>
     public void ProposeAutomaticChange(ILogBackend log, int level, Instant now)
     {
         if (
@@ -132,7 +135,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         }
     }
 
-    /// <summary>A roster is ordered: it is in force.</summary>
+    /// <summary>Adopts an applied configuration, and completes the request that proposed it.</summary>
     public void OnConfigurationApplied(ClusterConfiguration configuration, ulong position, MemberEffects effects)
     {
         Configuration = configuration;
@@ -144,7 +147,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         }
     }
 
-    /// <summary>Somebody else leads, or in another term: what this member was asked for may happen or not.</summary>
+    /// <summary>Fails the pending request with an unknown outcome, because the leader or the term changed.</summary>
     public void OnLeaderChanged(MemberEffects effects)
     {
         _proposedConfigurationVersion = 0;
@@ -203,7 +206,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             }
         }
 
-        // Once everybody speaks TLS, nobody needs to take anything else.
+        // TLS becomes mandatory once all members support it.
         return
             !Configuration.RequiresPeerTls
             && isSecure
@@ -224,18 +227,19 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     }
 
     /// <summary>
-    /// Whether nobody has to decide: all others are what they are to be, and a majority of them has everything.
+    /// Returns whether a corrupt member can be replaced without an operator. No member may be waiting to join or to be
+    /// promoted, and a quorum of the remaining voters must have caught up.
     /// </summary>
-    /// <remarks>
-    /// One member after the other, so that what was acknowledged is never on fewer disks than a majority needs.
-    /// </remarks>
+    /// <remarks>Members are replaced one at a time, so that acknowledged entries always remain on a quorum.</remarks>
     private bool CanReplaceAutomatically(ClusterConfiguration replaced, ILogBackend log, Instant now) =>
         Configuration.Members.All(entry => !entry.IsWaitingToJoin && entry.IsVoter == entry.ShouldBeVoter)
         && 2 * replaced.Membership.Voters.Count(voter => voter == self || log.IsMemberCaughtUp(voter))
             > replaced.Membership.Voters.Count
         && ValidateConfiguration(replaced, now) is null;
 
-    /// <summary>The roster without the directory of a member, for which another one is awaited.</summary>
+    /// <summary>
+    /// Returns the configuration in which a member has no vote and waits to join with a new directory.
+    /// </summary>
     private ClusterConfiguration PlanReplaceMember(MemberEntry entry) =>
         Configuration.WithMember(
             entry with
@@ -246,7 +250,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             }
         );
 
-    /// <summary>The seat with the addresses that its member tells.</summary>
+    /// <summary>Returns the entry with the addresses from the member's handshake.</summary>
     private static MemberEntry WithAdvertisedAddresses(Handshake handshake, MemberEntry entry) =>
         handshake.PeerAddress.Length == 0
             ? entry
@@ -257,7 +261,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             };
 
     /// <summary>
-    /// The roster that a change makes, or null when it is so already; or one line that says why it cannot be.
+    /// Returns the configuration after a change, or an error. Both are null if nothing needs to change.
     /// </summary>
     private (ClusterConfiguration? NextConfiguration, string? Error) PlanChange(
         MembershipChange change,
@@ -276,7 +280,8 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         {
             return (
                 null,
-                $"There is no member {number}; the cluster has {string.Join(", ", Configuration.Members.Select(other => other.Id))}."
+                $"There is no member {number}. "
+                    + $"The members are {string.Join(", ", Configuration.Members.Select(other => other.Id))}."
             );
         }
 
@@ -285,7 +290,8 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             MembershipChange.PromoteLearner when entry.ShouldBeVoter => (null, null),
             MembershipChange.PromoteLearner when !log.IsMemberCaughtUp(entry.Id) => (
                 null,
-                $"Member {number} lacks the newest entries. Promote it once 'ordo cluster status' shows that it has caught up."
+                $"Member {number} lacks the newest entries. "
+                    + "Promote it once 'ordo cluster status' shows that it has caught up."
             ),
             MembershipChange.PromoteLearner => (
                 Configuration.WithMember(entry with { IsVoter = true, ShouldBeVoter = true }),
@@ -293,23 +299,24 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             ),
             MembershipChange.RemoveMember when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
                 null,
-                $"Member {number} has the only vote. Add another member first."
+                $"Member {number} is the only voter. Add another member first."
             ),
             MembershipChange.RemoveMember => (Configuration.WithoutMember(number), null),
             _ when entry.IsWaitingToJoin => (null, null),
             _ when entry.Id == self || IsMemberAlive(entry.Id, now) => (
                 null,
-                $"Member {number} is there with its directory: there is nothing to replace. To take it out of the cluster, run 'ordo cluster remove {number}'."
+                $"Member {number} is running with its data directory, so there is nothing to replace. "
+                    + $"To remove it from the cluster, run 'ordo cluster remove {number}'."
             ),
             _ when entry.IsVoter && Configuration.Membership.Voters.Count == 1 => (
                 null,
-                $"Member {number} has the only vote: nobody else can say what it had."
+                $"Member {number} is the only voter, so it cannot be replaced. Restore a backup instead."
             ),
             _ => (PlanReplaceMember(entry), null),
         };
     }
 
-    /// <summary>A life that no member has had, also none that was removed long ago.</summary>
+    /// <summary>Creates an ID whose generation has never been used, even by a member that was removed.</summary>
     private MemberId CreateNextGenerationId(int number) => new(number, (int)Configuration.Version + 1);
 
     private (ClusterConfiguration? NextConfiguration, string? Error) PlanAddMember(
@@ -321,7 +328,7 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
         var number = newMember.From.Value;
         if (Configuration.FindByDirectoryId(newMember.DirectoryId) is not null)
         {
-            return (null, $"Member {number} belongs to the cluster already.");
+            return (null, $"Member {number} already belongs to the cluster.");
         }
 
         if (newMember.SenderConfiguration is { } other)
@@ -329,8 +336,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return (
                 null,
                 other.ClusterId == Configuration.ClusterId
-                    ? $"Member {number} was removed from this cluster, and its directory cannot come back. Start it with an empty one, and add it again."
-                    : $"Member {number} at {newMember.PeerAddress} belongs to another cluster, {other.ClusterId}. Start it with an empty directory, and add it again."
+                    ? $"Member {number} was removed from this cluster, and its data directory cannot be reused. "
+                        + "Start it with an empty directory, and add it again."
+                    : $"Member {number} at {newMember.PeerAddress} belongs to another cluster, {other.ClusterId}. "
+                        + "Start it with an empty directory, and add it again."
             );
         }
 
@@ -339,8 +348,10 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
             return (
                 null,
                 existing.IsWaitingToJoin
-                    ? $"Member {number} is awaited, and joins by itself once it finds the others: name them in its configuration."
-                    : $"There is a member {number} already. Start the new one with another number; or, if it has lost its directory, run 'ordo cluster replace {number}'."
+                    ? $"Member {number} is already expected, and joins automatically once it reaches its peers. "
+                        + "List them in its settings."
+                    : $"Member {number} already exists. Start the new member with another number. "
+                        + $"If member {number} has lost its data directory, run 'ordo cluster replace {number}'."
             );
         }
 
@@ -366,20 +377,22 @@ internal sealed class MembershipManager(MemberId self, ClusterConfiguration conf
     {
         if (next.Version > IncarnationRecord.MaxGeneration)
         {
-            return "The members of this cluster have changed a million times, and cannot any more.";
+            return $"The cluster has reached the limit of {IncarnationRecord.MaxGeneration} configuration changes. "
+                + "Restore a backup into a new cluster.";
         }
 
         return ValidateQuorumIsReachable(next, now);
     }
 
-    /// <summary>Who keeps a roster from having a majority, in a sentence; null when nobody does.</summary>
+    /// <summary>Returns an error if too few voters of a configuration are alive for a quorum, or null.</summary>
     private string? ValidateQuorumIsReachable(ClusterConfiguration next, Instant now)
     {
         var voters = next.Membership.Voters;
         var unreachable = voters.Where(voter => voter != self && !IsMemberAlive(voter, now)).ToList();
         return voters.Count - unreachable.Count > voters.Count / 2
             ? null
-            : $"Of the {voters.Count} that would vote then, {string.Join(" and ", unreachable)} cannot be heard: nothing could be ordered any more. Start {(unreachable.Count == 1 ? "it" : "them")} first.";
+            : $"The change would leave the cluster without a quorum of its {voters.Count} voters. "
+                + $"Start the unreachable members first: {string.Join(", ", unreachable)}.";
     }
 
     private bool IsMemberAlive(MemberId member, Instant now) =>

@@ -3,9 +3,12 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication;
 
-/// <summary>The commands that clients gave to this member, until its own state has applied them.</summary>
-/// <remarks>A command gets its origin number when it first leaves for the order, because from then on its place
-/// must be filled: earlier it can still be refused as not done, later its outcome is unknown until seen.</remarks>
+/// <summary>Holds the commands that were submitted to this member until it has applied them.</summary>
+/// <remarks>
+/// A command gets its number when it is first sent to the log. Until then, it can fail as unavailable. Afterward, it
+/// can fail only with an unknown outcome, and it must be resent until it is applied, because the state machine accepts
+/// no gaps in a member's command numbers.
+/// </remarks>
 public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOptions options)
 {
     private readonly Queue<SubmitCommandInput> _unnumberedCommands = new();
@@ -26,7 +29,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     private sealed record Proposal(ulong CommandNumber, SubmitCommandInput Input, ReadOnlyMemory<byte> EncodedCommand)
     {
         /// <summary>
-        /// The caller was told that the outcome is unknown; the command stays, because its number must be filled.
+        /// Whether the caller has already received a failure. The command stays queued to avoid a gap in the numbers.
         /// </summary>
         public bool IsReportedAsOutcomeUnknown { get; set; }
     }
@@ -36,9 +39,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     /// <summary>How many commands have no number yet.</summary>
     public int UnnumberedCount => _unnumberedCommands.Count;
 
-    /// <summary>
-    /// Whether <see cref="TakeUnsentBatch"/> has something to give, or would have after <see cref="NumberAndEncodeCommands"/>.
-    /// </summary>
+    /// <summary>Whether any command, with or without a number, still has to be sent.</summary>
     public bool HasUnsentCommands =>
         _unnumberedCommands.Count > 0
         || (
@@ -70,7 +71,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         {
             return new Failure(
                 FailureKind.Unavailable,
-                $"Busy: {Count} commands wait at this member. Retry after a moment."
+                $"Busy: {Count} commands are pending on this member. Retry after a moment."
             );
         }
 
@@ -82,7 +83,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
             {
                 return new Failure(
                     FailureKind.Unavailable,
-                    $"Busy: {count} commands of this user wait at this member. Retry after a moment."
+                    $"Busy: {count} commands of this user are pending on this member. Retry after a moment."
                 );
             }
 
@@ -95,9 +96,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         return null;
     }
 
-    /// <summary>
-    /// Gives every waiting command its number and its bytes; called when there is somebody to order them.
-    /// </summary>
+    /// <summary>Numbers and encodes all waiting commands. Call it only when they can be sent to the log.</summary>
     public void NumberAndEncodeCommands(long unixMs)
     {
         if (_unnumberedCommands.Count == 0)
@@ -118,7 +117,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                 input.Command,
                 unixMs,
                 input.Principal
-            ); // The time is the leader's to say.
+            ); // The log backend assigns the cluster time later.
             _commandEndOffsets.Add(_commandBuffer.Length);
         }
 
@@ -137,7 +136,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>
-    /// The next commands to send, as many as one message takes; null when all are sent. They count as sent.
+    /// Returns as many unsent commands as fit in one message and marks them as sent. Returns null if all are sent.
     /// </summary>
     public ForwardedCommands? TakeUnsentBatch(Instant now)
     {
@@ -171,7 +170,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         return new ForwardedCommands(incarnation, first, commands);
     }
 
-    /// <summary>Another leader, or a new connection to it: everything without a result is sent again.</summary>
+    /// <summary>Marks all pending commands as unsent, for example after a leader change or a reconnect.</summary>
     public void MarkAllForResend()
     {
         _lastSentCommandNumber = FirstPendingCommandNumber - 1;
@@ -179,7 +178,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>
-    /// The leader did not take the last commands: missing ones are sent at once, the others when they made no progress.
+    /// Handles a rejection from the leader. Missing commands are resent at once, and others after the resend timeout.
     /// </summary>
     public void HandleLeaderRejection(ForwardRejected rejection)
     {
@@ -204,7 +203,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         if (number != FirstPendingCommandNumber || _firstPendingProposalIndex >= _numberedProposals.Count)
         {
             throw new MemberInvariantException(
-                $"Command {number} of this member was applied, {FirstPendingCommandNumber} was next."
+                $"Command {number} of this member was applied, but command {FirstPendingCommandNumber} was expected."
             );
         }
 
@@ -217,7 +216,10 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    /// <summary>An installed snapshot covers some commands: what it cannot answer is unknown (INVARIANTS 12).</summary>
+    /// <summary>
+    /// Completes the commands that an installed snapshot covers. If the snapshot has no stored result for a command,
+    /// its outcome is reported as unknown.
+    /// </summary>
     public void CompleteFromSnapshot(OrdoState state, MemberEffects effects)
     {
         var (appliedIncarnation, appliedNumber) = state.GetLastAppliedCommandId(self);
@@ -251,7 +253,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                         covered.Input.Callback,
                         new Failure(
                             FailureKind.OutcomeUnknown,
-                            "This member caught up by a snapshot, which does not hold the answer. Retry with the same key."
+                            "This member caught up from a snapshot that does not contain the result. "
+                                + "Retry with the same key."
                         )
                     )
                 );
@@ -259,7 +262,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    /// <summary>Lets deadlines pass, and sends again what made no progress.</summary>
+    /// <summary>Resends commands that have made no progress, and fails those whose deadline has passed.</summary>
     public void HandleResendAndDeadlineTimeouts(Instant now, MemberEffects effects)
     {
         if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
@@ -278,7 +281,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         ExpireUnnumberedCommands(now, effects);
     }
 
-    /// <summary>Nobody waits here any more: what never left is not done, what left is unknown.</summary>
+    /// <summary>Fails all commands. Numbered ones have an unknown outcome, and the rest fail as unavailable.</summary>
     public void FailAll(string reason, MemberEffects effects)
     {
         foreach (
@@ -293,7 +296,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                     proposal.Input.Callback,
                     new Failure(
                         FailureKind.OutcomeUnknown,
-                        $"{reason} Whether it took effect was not seen here: keep its key."
+                        $"{reason} The command may still take effect. Retry with the same key."
                     )
                 )
             );
@@ -331,7 +334,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                     proposal.Input.Callback,
                     new Failure(
                         FailureKind.OutcomeUnknown,
-                        "The outcome was not seen before the deadline; the command may still take effect. Retry with the same key."
+                        "No result arrived before the deadline. The command may still take effect. "
+                            + "Retry with the same key."
                     )
                 )
             );
@@ -357,7 +361,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                     input.Callback,
                     new Failure(
                         FailureKind.Unavailable,
-                        "No leader was found before the deadline. Retry; if it stays so, see whether a majority of members runs."
+                        "No leader was found before the deadline. "
+                            + "Retry. If the error persists, check that a quorum of the members is running."
                     )
                 )
             );

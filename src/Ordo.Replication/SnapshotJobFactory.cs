@@ -5,9 +5,9 @@ using Ordo.Storage;
 namespace Ordo.Replication;
 
 /// <summary>
-/// The work on a member's snapshots: its owner does one job after the other, beside the loop and the log.
+/// Creates the snapshot and scrub jobs for a step. They run outside the event loop and the log thread.
 /// </summary>
-/// <param name="stop">Asks a job under way to end; then what it was writing never becomes the newest snapshot.</param>
+/// <param name="stop">Cancels a running job. A partly written snapshot is discarded.</param>
 public sealed class SnapshotJobFactory(
     MemberStorage storage,
     Action<LogIndex> releaseLog,
@@ -17,7 +17,7 @@ public sealed class SnapshotJobFactory(
 {
     private volatile bool _isScrubbing;
 
-    /// <summary>The jobs that a turn asks for, in their order.</summary>
+    /// <summary>Returns the jobs that write snapshots. They must run one at a time and in order.</summary>
     public IEnumerable<Action> GetWriteJobs(MemberEffects effects)
     {
         if (effects.SnapshotToSave is { } snapshot)
@@ -32,11 +32,13 @@ public sealed class SnapshotJobFactory(
     }
 
     /// <summary>
-    /// The same for those who need a snapshot of this member: beside the others, so that they wait for no long writing.
+    /// Returns the jobs that read files. They must run in order, but may overlap the write jobs, so that a long write
+    /// does not delay a snapshot transfer.
     /// </summary>
     public IEnumerable<Action> GetReadAndScrubJobs(MemberEffects effects)
     {
-        if (effects.ShouldScrub && !_isScrubbing) // Behind a disk that is slow they would gather.
+        // Only one scrub job is queued at a time, so that they do not pile up on a slow disk.
+        if (effects.ShouldScrub && !_isScrubbing)
         {
             _isScrubbing = true;
             yield return () =>
@@ -65,7 +67,8 @@ public sealed class SnapshotJobFactory(
     }
 
     /// <summary>
-    /// What is damaged is told: the member has it in memory, and whoever waits for it gets the next snapshot.
+    /// Runs a read and reports any corruption. The member then saves a new snapshot from memory, and a waiting follower
+    /// receives that one.
     /// </summary>
     private void ReadOrReportCorruption(Action read)
     {
@@ -87,7 +90,8 @@ public sealed class SnapshotJobFactory(
         }
         catch (DiskFullException)
         {
-            report(new SnapshotSavedInput(snapshot.Index, Succeeded: false)); // The log stays as it is; the next snapshot tries again.
+            // The log is kept until a later snapshot succeeds.
+            report(new SnapshotSavedInput(snapshot.Index, Succeeded: false));
             return;
         }
 
@@ -107,7 +111,8 @@ public sealed class SnapshotJobFactory(
         }
         catch (DiskFullException)
         {
-            report(new SnapshotInstallFailedInput(part.Index)); // The leader sends it again; until then the log stays as it is.
+            // The log is kept, and the leader sends the snapshot again later.
+            report(new SnapshotInstallFailedInput(part.Index));
             return;
         }
 

@@ -5,11 +5,11 @@ using Ordo.StateMachine;
 namespace Ordo.Replication;
 
 /// <summary>
-/// Compares this member's state with the others' after equal entries, and throws when no majority agrees (INVARIANTS
-/// 9b).
+/// Compares this member's state hash with those of its peers at the same log index. It stops a member that differs from
+/// a peer, unless a quorum is known to agree with the member.
 /// </summary>
 /// <remarks>
-/// A member tells the hash of its state with its status; one that is behind keeps it until it gets there.
+/// Peers send their hash with their status. A hash for a later index is kept until that index is applied.
 /// </remarks>
 internal sealed class StateHashChecker
 {
@@ -20,7 +20,7 @@ internal sealed class StateHashChecker
     private readonly HashSet<MemberId> _mismatchingPeers = [];
     private LogIndex _nextCheckIndex = NoPendingCheckIndex;
 
-    /// <summary>How many members are heard here: those who vote, or all where none does.</summary>
+    /// <summary>The number of voters, or of all members if the cluster has no voters.</summary>
     public required int ParticipatingMemberCount { get; set; }
 
     public void HandlePeerHash(MemberId from, LogIndex peerIndex, StateHash hash, LogIndex localIndex, OrdoState state)
@@ -36,7 +36,7 @@ internal sealed class StateHashChecker
         }
     }
 
-    /// <summary>Another member has ended: its next life has another state.</summary>
+    /// <summary>Forgets a disconnected or removed peer, because its state may differ after a restart.</summary>
     public void RemovePeer(MemberId member)
     {
         _pendingPeerHashes.Remove(member);
@@ -69,7 +69,8 @@ internal sealed class StateHashChecker
     }
 
     /// <summary>
-    /// Who is told a difference twice has heard everybody else meanwhile, and goes on only with a majority that agrees.
+    /// Compares a peer's hash with the local one. Only a repeated mismatch can stop the member, so that the other peers
+    /// have had time to report whether they agree.
     /// </summary>
     private void CompareHashAndThrowIfDiverged(MemberId from, StateHash hash, LogIndex localIndex, OrdoState state)
     {
@@ -83,9 +84,12 @@ internal sealed class StateHashChecker
         _matchingPeers.Remove(from);
         if (!_mismatchingPeers.Add(from) && 2 * (1 + _matchingPeers.Count) <= ParticipatingMemberCount)
         {
+            var peers = string.Join(" and ", _mismatchingPeers.Select(member => member.Value).Order());
             throw new StateCorruptException(
-                $"After entry {localIndex} the state of this member is not that of member {string.Join(" and ", _mismatchingPeers.Select(member => member.Value).Order())}, and no majority is known to agree with it. "
-                    + "Start it again: it recovers from its snapshot and its log. If it says this once more, members have ordered different things: see docs/OPERATIONS.md, \"Never restore a directory\"."
+                $"After entry {localIndex}, the state of this member differs from that of member {peers}, "
+                    + "and no quorum is known to agree with it. Restart this member to recover from its snapshot and log. "
+                    + "If the error recurs, the members' logs have diverged. "
+                    + "See \"Never restore a directory\" in docs/OPERATIONS.md."
             );
         }
     }

@@ -2,9 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Server;
 
-/// <summary>
-/// Counts the connections of a port up to its limit, and those above it, of which it warns at most once a minute.
-/// </summary>
+/// <summary>Limits the open connections of a port, and counts the rejected ones.</summary>
 internal sealed partial class ConnectionLimiter(
     string portName,
     Func<int> getLimit,
@@ -14,7 +12,8 @@ internal sealed partial class ConnectionLimiter(
     string kind = "connections"
 )
 {
-    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1); // So that it fills no disk while clients dial again and again.
+    /// <summary>The minimum time between warnings, so that reconnecting clients cannot flood the log.</summary>
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
     private int _openCount;
     private long _rejectedCount;
@@ -36,9 +35,8 @@ internal sealed partial class ConnectionLimiter(
         }
     }
 
-    /// <summary>
-    /// Counts a connection in, and refuses it when it is one too many; <see cref="ReleaseSlot"/> follows each call.
-    /// </summary>
+    /// <summary>Counts a new connection. Returns false if it exceeds the limit and must be closed.</summary>
+    /// <remarks>Call <see cref="ReleaseSlot"/> once for each call, even if the result was false.</remarks>
     public bool TryAcquireSlot()
     {
         if (Interlocked.Increment(ref _openCount) <= getLimit())
@@ -55,7 +53,8 @@ internal sealed partial class ConnectionLimiter(
     [LoggerMessage(
         EventId = 30,
         Level = LogLevel.Warning,
-        Message = "The {PortName} port has its {Limit} {Kind}; {RejectedCount} more were closed since the start. {Advice}"
+        Message = "Rejected a connection. The {PortName} port is at its limit of {Limit} {Kind} "
+            + "({RejectedCount} rejected since startup). {Advice}"
     )]
     private partial void LogLimitReached(string portName, int limit, string kind, long rejectedCount, string advice);
 }

@@ -3,9 +3,11 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server;
 
-/// <summary>
-/// The limits of a member's two ports: apart, so that clients keep no member out, and below what the process may open.
-/// </summary>
+/// <summary>The connection limits of a member's API port and peer port.</summary>
+/// <remarks>
+/// The limits are separate, so that clients cannot lock out other members. Together they stay below the open file limit
+/// of the process.
+/// </remarks>
 internal sealed partial class ConnectionLimits : IDisposable
 {
     /// <summary>How much a connection receives ahead of its request handler. Kestrel's default is 1 MiB.</summary>
@@ -16,12 +18,20 @@ internal sealed partial class ConnectionLimits : IDisposable
     /// </summary>
     private const int HeapBytesPerConnection = 512 * 1024;
 
-    private const int MaxPeerConnections = 1024; // Every member dials one; more come from members that dial again, or from strangers.
-    private const int MinPendingConnectionLimit = 64; // A port with few connections takes a burst of new ones, which say nothing for a moment.
+    /// <summary>Each peer needs one connection. The rest allow for reconnects and unrelated connections.</summary>
+    private const int MaxPeerConnections = 1024;
+
+    /// <summary>Lets even a port with a low limit accept a burst of connections that have sent no data yet.</summary>
+    private const int MinPendingConnectionLimit = 64;
 
     private static readonly Lock MemberCountLock = new();
     private static int _inProcessMemberCount;
-    private static volatile int _peakInProcessMemberCount = 1; // The most members at once so far: one that starts again finds its part as it was.
+
+    /// <summary>
+    /// The highest number of members that have run in this process at once. File descriptors are divided by this
+    /// number, so that a member's share is still free when it restarts.
+    /// </summary>
+    private static volatile int _peakInProcessMemberCount = 1;
     private bool _isDisposed;
 
     public ConnectionLimits(OrdoMemberOptions options, ILoggerFactory loggerFactory, FileDescriptorBudget budget)
@@ -43,14 +53,15 @@ internal sealed partial class ConnectionLimits : IDisposable
         ApiLimiter = new ConnectionLimiter(
             "API",
             GetMaxApiConnections,
-            "Have clients reuse connections, or raise requests:maxConnections and the limit of open files (ulimit -n). Each also needs 512 KiB of heap.",
+            "Have clients reuse connections, or raise requests:maxConnections and the open file limit (ulimit -n). "
+                + "Each connection also needs 512 KiB of heap.",
             log,
             TimeProvider.System
         );
         PendingConnectionLimiter = new ConnectionLimiter(
             "API",
             () => Math.Max(MinPendingConnectionLimit, GetMaxApiConnections() / 2),
-            "Something connects and sends nothing.",
+            "Look for a client that connects without sending data.",
             log,
             TimeProvider.System,
             "connections that have sent nothing yet"
@@ -58,7 +69,7 @@ internal sealed partial class ConnectionLimits : IDisposable
         PeerLimiter = new ConnectionLimiter(
             "peer",
             () => Math.Min(MaxPeerConnections, budget.GetMaxPeerConnections(_peakInProcessMemberCount)),
-            "Only members should reach it.",
+            "Make sure that only members can reach this port.",
             log,
             TimeProvider.System
         );
@@ -72,7 +83,7 @@ internal sealed partial class ConnectionLimits : IDisposable
     public ConnectionLimiter ApiLimiter { get; }
 
     /// <summary>
-    /// Connections to the API port that have sent nothing yet: half of all at most, so that they never fill the port.
+    /// Limits the API connections that have sent no data yet, so that they cannot use up the limit of the port.
     /// </summary>
     public ConnectionLimiter PendingConnectionLimiter { get; }
 
@@ -87,7 +98,7 @@ internal sealed partial class ConnectionLimits : IDisposable
         }
     }
 
-    /// <summary>Counts the member in; true when it is the only one.</summary>
+    /// <summary>Counts a new member. Returns true if it is the only one in this process.</summary>
     private static bool RegisterMemberAndCheckIfAlone()
     {
         lock (MemberCountLock)
@@ -101,7 +112,9 @@ internal sealed partial class ConnectionLimits : IDisposable
     [LoggerMessage(
         EventId = 31,
         Level = LogLevel.Warning,
-        Message = "This process may have {Files} files open, which leaves {Available} connections to the API port, not the {Configured} of requests:maxConnections. To have more, raise the limit: ulimit -n, or LimitNOFILE= of systemd."
+        Message = "Lowered the connection limit of the API port. The open file limit is {Files}, which allows "
+            + "{Available} connections, but requests:maxConnections is {Configured}. Raise the open file limit with "
+            + "'ulimit -n', or with LimitNOFILE= in a systemd unit."
     )]
     private static partial void LogConnectionLimitLowered(ILogger log, int files, int available, int configured);
 }

@@ -2,15 +2,18 @@ using Ordo.Shared;
 
 namespace Ordo.Server;
 
-/// <summary>The connections that a process has room for by its limit of open files (<c>ulimit -n</c>).</summary>
+/// <summary>Derives connection limits from the open file limit of the process (<c>ulimit -n</c>).</summary>
 /// <remarks>
-/// Log, peers and the runtime must always get another file: the runtime ends a process that finds none left.
+/// Some descriptors are reserved for the log, outgoing peer connections and the .NET runtime. The runtime terminates
+/// the process if it cannot get one.
 /// </remarks>
 internal readonly struct FileDescriptorBudget(int limit)
 {
     private const int ReservedDescriptors = FileDescriptorLimit.ReservedDescriptors;
     private const int MinAvailableDescriptors = 100;
-    private const int MinConnectionLimit = 16; // Even where that may be too many: a port that takes nobody is of no use.
+
+    /// <summary>Keeps each port usable, even if that exceeds the budget.</summary>
+    private const int MinConnectionLimit = 16;
 
     public static FileDescriptorBudget Current { get; } = new(FileDescriptorLimit.Read());
 
@@ -21,12 +24,13 @@ internal readonly struct FileDescriptorBudget(int limit)
         if (OpenFileLimit < ReservedDescriptors + MinAvailableDescriptors)
         {
             throw new ServerStartException(
-                $"This process may have only {OpenFileLimit} files open, and a member needs {ReservedDescriptors + MinAvailableDescriptors}: raise the limit (ulimit -n 1024), and start again."
+                $"The open file limit is only {OpenFileLimit}, but a member needs "
+                    + $"{ReservedDescriptors + MinAvailableDescriptors}. Raise the limit (ulimit -n 1024) and start again."
             );
         }
     }
 
-    /// <summary>Connections to the API port of each member, when so many share the process.</summary>
+    /// <summary>Returns the API connection limit of each member, given the number of members in the process.</summary>
     public int GetMaxApiConnections(int memberCount) =>
         Math.Max(MinConnectionLimit, GetSharePerMember(memberCount) - GetMaxPeerConnections(memberCount));
 

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Ordo.Server.Access;
@@ -22,7 +21,7 @@ internal static class HttpContextOperationExtensions
         CancellationToken? cancellation = null
     )
     {
-        var call = new OperationCall(host, context.GetCaller(), GetConnection(context))
+        var call = new OperationCall(host, context.GetCaller())
         {
             Deadline = deadline ?? DateTime.MaxValue,
             Cancellation = cancellation ?? context.RequestAborted,
@@ -30,24 +29,5 @@ internal static class HttpContextOperationExtensions
         };
         context.Response.RegisterForDispose(call);
         return call;
-    }
-
-    private static ClientConnection GetConnection(HttpContext context)
-    {
-        if (context.Features.Get<IConnectionItemsFeature>() is not { } connection)
-        {
-            return new ClientConnection(context.TraceIdentifier); // The test server has no connections.
-        }
-
-        // The streams of an HTTP/2 connection run concurrently, and its items are not thread-safe.
-        lock (connection)
-        {
-            if (!connection.Items.TryGetValue(typeof(ClientConnection), out var item))
-            {
-                connection.Items[typeof(ClientConnection)] = item = new ClientConnection(context.Connection.Id);
-            }
-
-            return (ClientConnection)item!;
-        }
     }
 }

@@ -10,13 +10,10 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 
-/// <summary>
-/// The ports of a member on Kestrel and their limits: the API port (HTTP/1.1 and HTTP/2) and the peer port (framed
-/// TCP).
-/// </summary>
+/// <summary>Configures Kestrel for the API port (HTTP/1.1 and HTTP/2) and the peer port (framed TCP).</summary>
 internal static class KestrelSetup
 {
-    /// <summary>Tells Kestrel where to listen and what to accept; a port that is 0 is not opened.</summary>
+    /// <summary>Sets the endpoints and limits. A port whose number is 0 is not opened.</summary>
     public static void Configure(
         KestrelServerOptions kestrel,
         OrdoMemberOptions options,
@@ -51,7 +48,8 @@ internal static class KestrelSetup
     }
 
     /// <summary>
-    /// Members may speak TLS or not until the cluster has ordered that they do: their first bytes tell.
+    /// Opens the peer port. With a certificate, it detects TLS from the first bytes of each connection, because peers
+    /// may use cleartext until the cluster has committed the switch to TLS.
     /// </summary>
     private static void ListenToPeers(
         KestrelServerOptions kestrel,
@@ -83,7 +81,7 @@ internal static class KestrelSetup
         );
     }
 
-    /// <summary>The address to listen at: the one of the option <c>listen</c>, or the member's own.</summary>
+    /// <summary>Resolves the <c>listen</c> setting, or the member's own address if that setting is empty.</summary>
     public static IPAddress ResolveListenAddress(OrdoMemberOptions options)
     {
         var name = options.ListenAddress.Length > 0 ? options.ListenAddress : options.SelfMemberEntry.Address;
@@ -101,19 +99,18 @@ internal static class KestrelSetup
         catch (SocketException failure)
         {
             throw new ServerStartException(
-                $"{GetListenAddressSettingName(options)} is '{name}', and no address of that name was found; allowed: an IP address, a host name, or * for all.",
+                $"{GetListenAddressSettingName(options)} is '{name}', which cannot be resolved. Use an IP address, a "
+                    + "host name, or * for all interfaces.",
                 failure
             );
         }
     }
 
-    /// <summary>A member's address as it stands before a port: an IPv6 address in brackets.</summary>
+    /// <summary>Formats a member's address for use in HOST:PORT. An IPv6 address is put in brackets.</summary>
     public static string FormatHost(ClusterFileMember member) =>
         member.Address.Contains(':', StringComparison.Ordinal) ? $"[{member.Address}]" : member.Address;
 
-    /// <summary>
-    /// One line for ports that cannot be listened on; Kestrel names a taken one, and passes on what the system says.
-    /// </summary>
+    /// <summary>Converts a failure to open a port into a one-line error for the operator.</summary>
     public static ServerStartException CreateBindException(
         Exception failure,
         OrdoMemberOptions options,
@@ -127,15 +124,18 @@ internal static class KestrelSetup
                 address
             ),
             SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => new ServerStartException(
-                $"{GetListenAddressSettingName(options)} is {address}, which is no address of this machine. Give member {options.MemberId} one that is: --set listen=ADDRESS, or * for all.",
+                $"{GetListenAddressSettingName(options)} is {address}, which is not an address of this machine. Start "
+                    + $"member {options.MemberId} with --set listen=ADDRESS, using a local address or *.",
                 failure
             ),
             SocketException { SocketErrorCode: SocketError.AccessDenied } => new ServerStartException(
-                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} may not be listened on by this user. Give member {options.MemberId} ports from 1024 on in its configuration.",
+                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} cannot "
+                    + $"be opened by this user. Configure ports of 1024 or higher for member {options.MemberId}.",
                 failure
             ),
             _ => new ServerStartException(
-                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} cannot be listened on: {failure.Message}",
+                $"Ports {options.SelfMemberEntry.ApiPort} and {options.SelfMemberEntry.PeerPort} of {address} cannot "
+                    + $"be opened: {failure.Message}",
                 failure
             ),
         };
@@ -143,16 +143,17 @@ internal static class KestrelSetup
     private static void ConfigureLimits(KestrelServerLimits limits, OrdoMemberOptions options)
     {
         limits.MaxRequestBodySize = options.MaxBodyBytes;
-        limits.MaxRequestHeadersTotalSize = 16 * 1024; // A name, a key and what proxies add take less than half of it.
+        limits.MaxRequestHeadersTotalSize = 16 * 1024; // Twice what a request needs, including proxy headers.
         limits.MaxRequestHeaderCount = 64;
-        limits.MaxRequestLineSize = 8 * 1024; // A name or a key of 200 characters, each percent-encoded, several times over.
+        limits.MaxRequestLineSize = 8 * 1024; // Ample for a percent-encoded name and key of 200 characters each.
         limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
-        limits.KeepAliveTimeout = TimeSpan.FromSeconds(130); // Common clients drop idle connections by themselves after 90 s.
+        limits.KeepAliveTimeout = TimeSpan.FromSeconds(130); // Common clients close idle connections after 90 s.
         SlowClientGuard.DisableGlobalMinDataRate(limits);
-        limits.Http2.MaxStreamsPerConnection = 1000; // A program's callers share one connection; requests:maxPending bounds commands.
-        limits.Http2.InitialConnectionWindowSize = 1024 * 1024; // Of all its streams together: thousands of small messages.
+        // All calls of an application share one connection. The setting requests:maxPending limits its commands.
+        limits.Http2.MaxStreamsPerConnection = 1000;
+        limits.Http2.InitialConnectionWindowSize = 1024 * 1024; // Enough for thousands of small messages.
         limits.Http2.InitialStreamWindowSize = 768 * 1024;
-        limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(30); // Also keeps the connection open in the middle boxes on its way.
+        limits.Http2.KeepAlivePingDelay = TimeSpan.FromSeconds(30); // Pings also prevent idle timeouts in firewalls.
         limits.Http2.KeepAlivePingTimeout = TimeSpan.FromSeconds(20);
     }
 
@@ -166,19 +167,19 @@ internal static class KestrelSetup
             ? ("peerPort", options.SelfMemberEntry.PeerPort)
             : ("apiPort", options.SelfMemberEntry.ApiPort);
         return new ServerStartException(
-            $"Port {port} of {address} is taken. Stop what listens there, or give member {options.MemberId} another {key} in its configuration.",
+            $"Port {port} of {address} is taken. Stop the process that uses it, or give member {options.MemberId} "
+                + $"another {key} in its configuration.",
             failure
         );
     }
 
-    /// <summary>Which option the address to listen at comes from.</summary>
     private static string GetListenAddressSettingName(OrdoMemberOptions options) =>
         options.ListenAddress.Length > 0 ? "listen" : "address";
 
     private static async Task ServePeerAsync(ConnectionContext connection, MemberHost host)
     {
-        // Kestrel asks for the end of connections when it stops; a peer's would otherwise stay open until it is cut
-        // off.
+        // Kestrel only requests that connections close when it stops. Without this, a peer connection would stay open
+        // until the shutdown timeout.
         var lifetime = connection.Features.Get<IConnectionLifetimeNotificationFeature>();
         await using var stopRegistration = lifetime?.ConnectionClosedRequested.Register(connection.Abort) ?? default;
         await host.ServePeerAsync(connection);

@@ -6,7 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Server;
 
-/// <summary>One line for each log entry: the time in UTC, how grave it is, and what happened.</summary>
+/// <summary>Formats each log entry as one line with the UTC time, the level and the message.</summary>
 internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(FormatterName)
 {
     public const string FormatterName = "ordo";
@@ -20,7 +20,7 @@ internal sealed class LogLineFormatter(TimeProvider time) : ConsoleFormatter(For
         var text = logEntry.Formatter(logEntry.State, logEntry.Exception);
         if (!logEntry.Category.StartsWith("Ordo.", StringComparison.Ordinal))
         {
-            // A sentence of the framework can only be looked up by the class that speaks.
+            // The category and event ID let an operator look up a message of the framework.
             text = $"{logEntry.Category}[{logEntry.EventId.Id}] {text}";
         }
 

@@ -8,13 +8,13 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 
-/// <summary>Opens the directory of a member, or stands in for that in a test.</summary>
+/// <summary>Opens a member's data directory. Tests replace this delegate.</summary>
 internal delegate MemberHost MemberHostOpener(OrdoMemberOptions options, ILoggerFactory loggerFactory);
 
-/// <summary>From the options of a server to the member behind it.</summary>
+/// <summary>Creates a <see cref="MemberHost"/> from the options of a member.</summary>
 internal static class MemberHostFactory
 {
-    /// <summary>Opens the directory of the member; nothing runs yet.</summary>
+    /// <summary>Opens the member's data directory without starting the member.</summary>
     public static MemberHost Open(OrdoMemberOptions options, ILoggerFactory loggerFactory)
     {
         try
@@ -49,7 +49,7 @@ internal static class MemberHostFactory
             ? new EtcdBackendProvider(options.EtcdOptions, options.ClusterName)
             : new RaftBackendProvider();
 
-    /// <summary>A member without an API port shows no address: nobody can reach it there.</summary>
+    /// <summary>Converts an entry of the member list. A member without an API port gets an empty API address.</summary>
     private static ConfiguredMember ToConfiguredMember(ClusterFileMember member) =>
         new(
             member.Id,

@@ -19,7 +19,7 @@ using Ordo.Server.WebConsole;
 namespace Ordo.Server;
 
 /// <summary>
-/// The API port and the peer port of a member on Kestrel, with every face behind them; the member is somebody else's.
+/// Serves the API port and the peer port of a member with Kestrel. The caller starts and stops the member itself.
 /// </summary>
 internal sealed class MemberWebHost(
     WebApplication webApp,
@@ -31,15 +31,17 @@ internal sealed class MemberWebHost(
     ILogger log
 ) : IAsyncDisposable
 {
-    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1); // For open connections to end by themselves.
+    /// <summary>How long a shutdown waits for open connections to close.</summary>
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly IHostApplicationLifetime _lifetime = webApp.Lifetime; // Kept, since a disposed app gives it no more.
+    // The lifetime is cached, because it cannot be resolved after the application is disposed.
+    private readonly IHostApplicationLifetime _lifetime = webApp.Lifetime;
 
     internal IServiceProvider Services => webApp.Services;
 
-    /// <summary>Prepares the ports of a member; nothing listens before <see cref="StartAsync"/>.</summary>
+    /// <summary>Builds the web host. The ports stay closed until <see cref="StartAsync"/> is called.</summary>
     /// <param name="otlpEndpoint">
-    /// Where a collector of OpenTelemetry is; empty for none, as in a program, which has its own.
+    /// The URL of an OpenTelemetry collector, or empty for none. An embedded member uses its application's telemetry.
     /// </param>
     public static MemberWebHost Build(
         MemberHost host,
@@ -76,8 +78,8 @@ internal sealed class MemberWebHost(
             .ConfigureKestrel(kestrel =>
                 KestrelSetup.Configure(kestrel, options, address, host, apiPort, portLimits.PeerLimiter)
             );
-        // A connection keeps its first buffer of 4 KiB, or each message would cost one more call of the system to see
-        // that there is one.
+        // An idle connection keeps a 4 KiB buffer. Otherwise, each message would need an extra system call to wait for
+        // data before the buffer is allocated.
         builder.WebHost.UseSockets(sockets =>
         {
             sockets.WaitForDataBeforeAllocatingBuffer = false;
@@ -109,9 +111,9 @@ internal sealed class MemberWebHost(
         );
     }
 
-    /// <summary>Listens, before the member starts.</summary>
+    /// <summary>Opens the ports. Call this method before starting the member.</summary>
     /// <exception cref="ServerStartException">
-    /// A port cannot be listened on, or strangers could use a new cluster.
+    /// A port cannot be opened, or a new cluster would be exposed without protection.
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation)
     {
@@ -128,7 +130,8 @@ internal sealed class MemberWebHost(
     }
 
     /// <summary>
-    /// Ends every stream once what it took is answered: before the member stops, so that clients read the end first.
+    /// Ends each stream once its accepted requests have their replies. Call this method before stopping the member, so
+    /// that clients receive a final status instead of a broken connection.
     /// </summary>
     public void EndStreamingCalls() => _lifetime.StopApplication();
 
@@ -140,7 +143,7 @@ internal sealed class MemberWebHost(
 
     public async ValueTask DisposeAsync()
     {
-        // The last figures go to a collector, if there is one, which holds up no stop when it does not answer.
+        // Disposing exports the final metrics. An unresponsive collector must not block the shutdown.
         await Task.WhenAny(Task.Run(async () => await webApp.DisposeAsync()), Task.Delay(ShutdownTimeout));
         history.Dispose();
         limits.Dispose();
@@ -166,12 +169,12 @@ internal sealed class MemberWebHost(
         meter.CreateObservableCounter(
             "ordo.connections.rejected",
             () => limits.RejectedCount,
-            description: "Connections closed because their port had as many as it takes."
+            description: "Connections that were closed because their port had reached its connection limit."
         );
         meter.CreateObservableCounter(
             "ordo.connections.timed_out",
             () => apiPort.ProtocolDetectionTimeoutCount,
-            description: "Connections to the API port closed because they did not begin to speak in time."
+            description: "Connections to the API port that were closed because they did not start a request in time."
         );
     }
 

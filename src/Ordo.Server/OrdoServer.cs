@@ -7,9 +7,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server;
 
-/// <summary>
-/// One member and its faces in this process: the API port and the peer port on Kestrel, and the member behind them.
-/// </summary>
+/// <summary>A standalone member together with the web host that serves its API port and peer port.</summary>
 internal sealed class OrdoServer : IAsyncDisposable
 {
     private readonly MemberHost _memberHost;
@@ -20,25 +18,24 @@ internal sealed class OrdoServer : IAsyncDisposable
         (_memberHost, _webHost, _firstAdminToken) = (host, webHost, firstAdminToken);
 
     /// <summary>
-    /// Completes when the member takes requests, though a leader may be unknown still; never, if it ends before.
+    /// Completes when the member accepts requests, even if it knows no leader yet. It never completes if the member
+    /// stops before that.
     /// </summary>
     public Task MemberStartedTask => _memberHost.StartupFinishedTask;
 
     /// <summary>
-    /// Completes when the member has stopped: with null when it was asked to, else with one line that says why.
+    /// Completes when the member has stopped. The result is the failure, or null after a requested stop.
     /// </summary>
     public Task<string?> MemberStopReasonTask => _memberHost.StopReasonTask;
 
-    /// <summary>
-    /// Opens the member's directory and prepares the ports; nothing listens before <see cref="StartAsync"/>.
-    /// </summary>
+    /// <summary>Opens the data directory. The ports stay closed until <see cref="StartAsync"/> is called.</summary>
     /// <exception cref="ServerStartException">
-    /// The directory, the certificate or the address to listen at cannot be used.
+    /// The data directory, the certificate or the listen address cannot be used.
     /// </exception>
     public static OrdoServer Build(OrdoMemberOptions options, ILoggerFactory loggerFactory) =>
         Build(options, loggerFactory, _ => { });
 
-    /// <summary>The same, with another server than Kestrel for tests.</summary>
+    /// <summary>Builds a server with a customized web host, so that tests can replace Kestrel.</summary>
     internal static OrdoServer Build(
         OrdoMemberOptions options,
         ILoggerFactory loggerFactory,
@@ -65,7 +62,7 @@ internal sealed class OrdoServer : IAsyncDisposable
         }
         catch
         {
-            host.DisposeAsync().AsTask().GetAwaiter().GetResult(); // Nothing runs yet.
+            host.DisposeAsync().AsTask().GetAwaiter().GetResult(); // This is quick, as the member has not started.
             throw;
         }
     }
@@ -76,9 +73,9 @@ internal sealed class OrdoServer : IAsyncDisposable
     /// <summary>The services of the host, for tests.</summary>
     internal IServiceProvider Services => _webHost.Services;
 
-    /// <summary>Listens, and starts the member.</summary>
+    /// <summary>Opens the ports and starts the member.</summary>
     /// <exception cref="ServerStartException">
-    /// A port cannot be listened on, or strangers could use a new cluster.
+    /// A port cannot be opened, or a new cluster would be exposed without protection.
     /// </exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
@@ -88,7 +85,7 @@ internal sealed class OrdoServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Takes no more requests, hands over leadership, answers what is under way, stops the member and closes the ports.
+    /// Rejects new requests, transfers leadership, completes pending requests, stops the member and closes the ports.
     /// </summary>
     public async Task StopAsync()
     {
@@ -106,6 +103,11 @@ internal sealed class OrdoServer : IAsyncDisposable
     }
 }
 
-/// <summary>A member's process cannot start; the message is one line and says what to do.</summary>
+/// <summary>
+/// The exception that is thrown when a member cannot start, for example because its data directory, a certificate or a
+/// port cannot be used.
+/// </summary>
+/// <param name="message">One line that states the cause and what to do.</param>
+/// <param name="innerException">The exception that caused the failure, or null.</param>
 public sealed class ServerStartException(string message, Exception? innerException = null)
     : Exception(message, innerException);

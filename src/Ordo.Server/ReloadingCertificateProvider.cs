@@ -9,7 +9,7 @@ using Ordo.Shared;
 
 namespace Ordo.Server;
 
-/// <summary>The certificates of a member, read at the start, and again when their files have changed.</summary>
+/// <summary>Loads a member's certificates at startup, and reloads them when their files change.</summary>
 internal sealed partial class ReloadingCertificateProvider
 {
     /// <summary>The pause after a failed reload. Without it, every handshake would parse the files again.</summary>
@@ -28,12 +28,12 @@ internal sealed partial class ReloadingCertificateProvider
     {
         (_filePaths, _log, _time) = (files, log, time);
 
-        // The version comes first, so that a change during the read causes a reload.
+        // Read the timestamps first, so that a change during loading causes a reload.
         _loadedFileTimestampsKey = GetFileTimestampsKey(files);
         _currentCertificates = LoadCertificates(files, time.GetUtcNow());
     }
 
-    /// <summary>Whether members speak TLS to each other.</summary>
+    /// <summary>Whether a CA is configured, which enables TLS between members.</summary>
     public bool HasCa => _filePaths.CaPath.Length > 0;
 
     /// <summary>
@@ -60,7 +60,7 @@ internal sealed partial class ReloadingCertificateProvider
         }
     }
 
-    /// <summary>Reads and checks the files; null when there are none, which is no TLS.</summary>
+    /// <summary>Loads and validates the files. Returns null if TLS is not configured.</summary>
     public static ReloadingCertificateProvider? Load(
         TlsFilePaths files,
         ILoggerFactory loggerFactory,
@@ -70,7 +70,7 @@ internal sealed partial class ReloadingCertificateProvider
             ? null
             : new(files, loggerFactory.CreateLogger<ReloadingCertificateProvider>(), time ?? TimeProvider.System);
 
-    /// <summary>For Kestrel, which asks for each connection.</summary>
+    /// <summary>Creates Kestrel options that use the current certificates for each new connection.</summary>
     /// <param name="membersOnly">Whether only members may connect.</param>
     public TlsHandshakeCallbackOptions CreateHandshakeOptions(bool membersOnly = false) =>
         new() { OnConnection = _ => ValueTask.FromResult(Current.CreateTlsServerOptions(requireMember: membersOnly)) };
@@ -109,8 +109,8 @@ internal sealed partial class ReloadingCertificateProvider
             chain.RemoveAt(0);
             EnsureSupportedKeyType(leaf, files);
             var errorText = key.Contains("ENCRYPTED", StringComparison.Ordinal)
-                ? "no private key without a password"
-                : $"no private key in PEM that belongs to {SettingKeys.TlsCertificate}, '{files.CertificatePath}'";
+                ? "no unencrypted private key"
+                : $"no PEM private key that matches {SettingKeys.TlsCertificate} '{files.CertificatePath}'";
             ParseOrThrow(SettingKeys.TlsKey, files.PrivateKeyPath, errorText, () =>
                 certificateWithKey = PemCertificate.Parse(certificates, key)
             );
@@ -139,10 +139,10 @@ internal sealed partial class ReloadingCertificateProvider
 
     private static void ImportPem(X509Certificate2Collection collection, string setting, string path, string pem)
     {
-        ParseOrThrow(setting, path, "no certificate in PEM", () => collection.ImportFromPem(pem));
+        ParseOrThrow(setting, path, "no PEM certificate", () => collection.ImportFromPem(pem));
         if (collection.Count == 0)
         {
-            throw CreateFileException(setting, path, "it holds no certificate in PEM.");
+            throw CreateFileException(setting, path, "the file contains no PEM certificate.");
         }
     }
 
@@ -150,7 +150,10 @@ internal sealed partial class ReloadingCertificateProvider
     private static string GetFileTimestampsKey(TlsFilePaths files) =>
         $"{GetWriteTime(files.CertificatePath)} {GetWriteTime(files.PrivateKeyPath)} {GetWriteTime(files.CaPath)}";
 
-    /// <summary>Follows links, because a mounted secret changes by its link. Returns 0 for no file.</summary>
+    /// <summary>
+    /// Returns the last write time in ticks, or 0 if the file is missing. It follows symbolic links, because Kubernetes
+    /// updates a mounted secret by replacing a link.
+    /// </summary>
     private static long GetWriteTime(string path)
     {
         if (path.Length == 0)
@@ -192,7 +195,8 @@ internal sealed partial class ReloadingCertificateProvider
             throw CreateFileException(
                 SettingKeys.TlsCertificate,
                 files.CertificatePath,
-                $"it is valid from {notBefore:u} to {notAfter:u}, and now is {now:u}."
+                $"the certificate is valid from {notBefore:u} to {notAfter:u}, but the current time is {now:u}. "
+                    + "Renew the certificate or correct the clock."
             );
         }
     }
@@ -224,7 +228,7 @@ internal sealed partial class ReloadingCertificateProvider
         }
         catch (Exception failure) when (failure is CryptographicException or ArgumentException)
         {
-            throw CreateFileException(setting, path, $"it holds {errorText}.", failure);
+            throw CreateFileException(setting, path, $"the file contains {errorText}.", failure);
         }
     }
 
@@ -238,14 +242,14 @@ internal sealed partial class ReloadingCertificateProvider
     [LoggerMessage(
         EventId = 1,
         Level = LogLevel.Information,
-        Message = "{Certificate} has changed, and counts for new connections."
+        Message = "Reloaded the certificate {Certificate}. New connections use it."
     )]
     private partial void LogReloaded(string certificate);
 
     [LoggerMessage(
         EventId = 2,
         Level = LogLevel.Error,
-        Message = "The certificates have changed, and the old ones are used further: {Reason}"
+        Message = "Failed to reload the certificates. The previous ones remain in use. {Reason}"
     )]
     private partial void LogReloadFailed(string reason);
 }

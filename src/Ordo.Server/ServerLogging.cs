@@ -4,13 +4,12 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace Ordo.Server;
 
-/// <summary>
-/// How a member's process logs: plain single lines on stderr, so that stdout stays the program's own.
-/// </summary>
+/// <summary>Configures a standalone member to log single lines to stderr, which keeps stdout free for output.</summary>
 internal static class ServerLogging
 {
     /// <summary>
-    /// Loggers for one or more members; changes of role are logged from <see cref="LogLevel.Warning"/> on.
+    /// Creates a logger factory. At the default level, <see cref="LogLevel.Warning"/>, it also logs the member's
+    /// informational events, such as role changes.
     /// </summary>
     public static ILoggerFactory CreateLoggerFactory(LogLevel minLevel) =>
         LoggerFactory.Create(logging =>
@@ -21,7 +20,7 @@ internal static class ServerLogging
                 logging.AddFilter("Ordo.Server.Runtime.MemberHost", LogLevel.Information);
             }
 
-            // A start that fails is one line of the process itself.
+            // The process reports a failed start in one line, so the host must not also log it with a stack trace.
             logging.AddFilter("Microsoft.Extensions.Hosting", LogLevel.None);
             logging.AddConsole(console =>
             {

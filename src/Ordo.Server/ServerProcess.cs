@@ -5,27 +5,23 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server;
 
-/// <summary>Where a member listens.</summary>
-/// <param name="MemberId">Its number.</param>
-/// <param name="ApiAddress">Host and port of the API.</param>
-/// <param name="PeerAddress">Host and port for the other members.</param>
+/// <summary>The addresses on which a member listens, each as HOST:PORT.</summary>
 internal sealed record ListenAddresses(int MemberId, string ApiAddress, string PeerAddress);
 
-/// <summary>
-/// One member as a process: it runs until a signal asks it to stop, or until the member cannot go on.
-/// </summary>
+/// <summary>Runs a standalone member until it receives a signal to stop, or until it fails.</summary>
 internal static class ServerProcess
 {
-    /// <summary>How long the line that says where it listens waits: a start that fails at once says only why.</summary>
+    /// <summary>Delays the report of the addresses, so that a start that fails quickly prints only its error.</summary>
     private static readonly TimeSpan MaxWaitBeforeReportingAddresses = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs a member until SIGTERM, SIGHUP, Ctrl-C or <paramref name="stop"/>.</summary>
     /// <param name="options">The configuration of the member.</param>
-    /// <param name="onListening">Is told where the member listens, once it does.</param>
+    /// <param name="onListening">Called once the ports are open.</param>
     /// <param name="stop">
-    /// Asks it to stop. Whoever gives one decides about Ctrl-C, which a terminal sends to that process too.
+    /// Stops the member. If this token can be canceled, Ctrl-C is ignored. The terminal also sends Ctrl-C to the parent
+    /// process, which then decides when the member stops.
     /// </param>
-    /// <returns>The exit code: 0 after a stop, 1 after one line on stderr.</returns>
+    /// <returns>The exit code, which is 0 after a requested stop and 1 after a failure.</returns>
     public static async Task<int> RunAsync(
         OrdoMemberOptions options,
         Action<ListenAddresses> onListening,
@@ -57,7 +53,7 @@ internal static class ServerProcess
         {
             await using var traces = TraceExporter.Start(options);
             await using var server = OrdoServer.Build(options, loggerFactory);
-            await server.StartAsync(CancellationToken.None); // A start is short; the stop follows it.
+            await server.StartAsync(CancellationToken.None); // Starting is quick, so a stop request can wait for it.
             await ReportListenAddressesAsync(options, server, onListening);
 
             await Task.WhenAny(stopRequested.Task, server.MemberStopReasonTask);
@@ -69,12 +65,13 @@ internal static class ServerProcess
             return failure.Message;
         }
 
-        void RequestStop(PosixSignalContext signal) => signal.Cancel = stopRequested.TrySetResult(); // A second signal ends the process at once.
+        // Only the first signal is intercepted. A second one terminates the process immediately.
+        void RequestStop(PosixSignalContext signal) => signal.Cancel = stopRequested.TrySetResult();
 
-        static void IgnoreSignal(PosixSignalContext signal) => signal.Cancel = true; // Whoever gave a token may want the member a moment longer.
+        static void IgnoreSignal(PosixSignalContext signal) => signal.Cancel = true;
     }
 
-    /// <summary>Says where the member listens, which it does although it may be waiting for the others.</summary>
+    /// <summary>Reports the listen addresses, even if the member is still waiting for other members.</summary>
     private static async Task ReportListenAddressesAsync(
         OrdoMemberOptions options,
         OrdoServer server,
@@ -108,7 +105,7 @@ internal static class ServerProcess
 
     private static int ReportFailure(OrdoMemberOptions options, string reason)
     {
-        // A reason may name the member itself.
+        // Do not repeat the member if the reason already starts with it.
         var member = $"member {options.MemberId}";
         var line = reason.StartsWith(member + " ", StringComparison.OrdinalIgnoreCase) ? reason : $"{member}: {reason}";
         Console.Error.WriteLine($"ordo: {LineSanitizer.Sanitize(line)}");

@@ -5,29 +5,30 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 
 namespace Ordo.Server;
 
-/// <summary>Cuts off clients that do not read their answers.</summary>
-/// <remarks>Over HTTP/1 that is Kestrel's rate. Over HTTP/2 Kestrel would count the time for which a stream's window is
-/// closed, and cut the whole connection with every other call on it, though a reader of a stream may pause. There each
-/// piece of a long answer has its time instead, and the call ends alone; a connection that is dead is found by its
-/// pings.</remarks>
+/// <summary>Aborts responses that the client does not read.</summary>
+/// <remarks>
+/// HTTP/1 uses Kestrel's minimum data rate. That rate does not suit HTTP/2, where a client may pause one stream.
+/// Kestrel would count the pause and close the whole connection, including all other calls. HTTP/2 therefore uses a
+/// timeout for each flush, which aborts only the affected call. Keep-alive pings detect dead connections.
+/// </remarks>
 internal static class SlowClientGuard
 {
-    /// <summary>
-    /// How long a piece of a long answer may take, whatever the protocol: 20 KB come through the slowest line in less.
-    /// </summary>
+    /// <summary>The time limit for sending one part of a long response, with either protocol.</summary>
     public static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(30);
 
-    private const int MaxBytesWithoutFlushTimeout = 4096; // Such an answer costs no more than the request that is kept with it, and has no time.
+    /// <summary>A response of this size uses no more memory than its request, so it needs no timeout.</summary>
+    private const int MaxBytesWithoutFlushTimeout = 4096;
     private static readonly MinDataRate MinResponseRate = new(
         bytesPerSecond: 240,
         gracePeriod: TimeSpan.FromSeconds(5)
     ); // Kestrel's default.
 
-    /// <summary>Lifts Kestrel's rate for HTTP/2, which can be done for a whole server only.</summary>
+    /// <summary>Disables the minimum data rate for the whole server. Kestrel cannot do so for HTTP/2 alone.</summary>
     public static void DisableGlobalMinDataRate(KestrelServerLimits limits) => limits.MinResponseDataRate = null;
 
     /// <summary>
-    /// Gives requests of HTTP/1 their rate again, and the others their time; it stands before everything that answers.
+    /// Adds middleware that restores the minimum data rate for HTTP/1, and applies the flush timeout to HTTP/2. It must
+    /// come before all middleware that writes responses.
     /// </summary>
     public static void Use(IApplicationBuilder app, TimeProvider time) =>
         app.Use(next =>
@@ -47,11 +48,9 @@ internal static class SlowClientGuard
             }
         );
 
-    /// <summary>
-    /// Sends what is written of a long answer, and waits while its reader has not taken enough of it.
-    /// </summary>
+    /// <summary>Flushes the response, and waits until the client has read enough for more to be written.</summary>
     /// <returns>
-    /// False when the reader is gone or took longer than <see cref="FlushTimeout"/>: then the answer is cut off.
+    /// False if the client disconnected, or if the response was aborted after <see cref="FlushTimeout"/>.
     /// </returns>
     public static async ValueTask<bool> FlushOrAbortOnTimeoutAsync(HttpContext context, TimeProvider time)
     {

@@ -3,14 +3,12 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server;
 
-/// <summary>Instants as answers show them: UTC, to the millisecond.</summary>
+/// <summary>Converts Unix milliseconds to the UTC times that responses contain.</summary>
 internal static class UnixTime
 {
-    public const string IsoFormatPattern = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
+    private const string IsoFormatPattern = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
 
-    /// <summary>
-    /// A key that would expire after the year 9999 says the end of it: no date can be written beyond.
-    /// </summary>
+    /// <summary>Converts a time to UTC. A time after the year 9999 is clamped to the end of that year.</summary>
     public static DateTime ToUtc(long unixMs) =>
         DateTime.UnixEpoch.AddMilliseconds(Math.Min(unixMs, CommandCodec.MaxUnixTimeMs));
 

@@ -2,46 +2,42 @@ namespace Ordo.StateMachine;
 
 /// <summary>The maximum number of records in each table. <see cref="Quotas"/> also limit their bytes.</summary>
 /// <remarks>
-/// Every member must have the same numbers, so they are no options; only a test builds a state with others.
+/// All members must use the same limits, so they are not configurable. Only tests use other values.
 /// </remarks>
 public sealed record StateLimits
 {
     public static StateLimits Default { get; } = new();
 
     /// <summary>
-    /// Sequences at once. Capturing an image copies each inside the member's loop: a few milliseconds.
+    /// The maximum number of sequences. A snapshot copies their rows on the event loop, which takes a few milliseconds
+    /// at this limit.
     /// </summary>
     public int MaxSequences { get; init; } = 100_000;
 
-    /// <summary>
-    /// Keys of all sequences together. One of 36 characters takes about 120 bytes, a full table about 120 MB.
-    /// </summary>
+    /// <summary>The maximum number of idempotency keys. A key of 36 characters uses about 120 bytes.</summary>
     public int MaxIdempotencyKeys { get; init; } = 1_000_000;
 
-    /// <summary>Numbers of all registers together. One with a key of 36 characters takes about 70 bytes.</summary>
+    /// <summary>The maximum number of register entries. One with a 36-character key uses about 70 bytes.</summary>
     public int MaxRetainedRegisterNumbers { get; init; } = 1_000_000;
 
-    /// <summary>Open sessions at once. An idle session takes about 200 bytes.</summary>
+    /// <summary>The maximum number of open sessions. An idle session uses about 200 bytes.</summary>
     public int MaxSessions { get; init; } = 65_536;
 
-    /// <summary>
-    /// Kept answers of all sessions together. An answer takes about 60 bytes, so a full table takes about 60 MB.
-    /// </summary>
+    /// <summary>The maximum number of stored responses in all sessions. A response uses about 60 bytes.</summary>
     public int MaxStoredResponses { get; init; } = 1_048_576;
 
-    /// <summary>
-    /// Topics at once, and readers with a name of all topics together. Capturing an image copies a row of each.
-    /// </summary>
+    /// <summary>The maximum number of topics, and also the maximum number of consumers of all topics.</summary>
     public int MaxTopics { get; init; } = 10_000;
 
-    /// <summary>Messages that one command lets go because of their age, for the same reason as keys.</summary>
+    /// <summary>The most expired messages that are trimmed before each command, which bounds its latency.</summary>
     public int MaxMessagesExpiredPerCommand { get; init; } = 64;
 
     /// <summary>
-    /// Expired keys removed by one command at most: more than one can add, few enough (about 10 µs) not to be felt.
+    /// The most expired keys that are removed before each command. This is more than a command can add, and takes only
+    /// about 10 µs.
     /// </summary>
     public int MaxIdempotencyKeysExpiredPerCommand { get; init; } = 64;
 
-    /// <summary>Idle sessions removed by one command at most, for the same reason.</summary>
+    /// <summary>The most idle sessions that are removed before each command, which bounds its latency.</summary>
     public int MaxSessionsExpiredPerCommand { get; init; } = 16;
 }

@@ -7,6 +7,12 @@ namespace Ordo.Testing;
 /// retries. The call ends as it would in production after its timeout, but without waiting that long. All members of
 /// this class are thread-safe.
 /// </remarks>
+/// <example>
+/// <code>
+/// ordo.Faults.FailAsUnavailable();
+/// await Assert.ThrowsAsync&lt;OrdoUnavailableException&gt;(() => shop.PlaceOrderAsync("order-1"));
+/// </code>
+/// </example>
 public sealed class OrdoFaults
 {
     private readonly Lock _lock = new();

@@ -68,7 +68,8 @@ public sealed class OrdoTestMember : IAsyncDisposable
         var timeProvider =
             _timeProvider as ManualWallClock
             ?? throw new InvalidOperationException(
-                $"This member uses the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}. Advance that clock instead."
+                $"This member uses the clock in {nameof(OrdoTestOptions)}.{nameof(OrdoTestOptions.TimeProvider)}. "
+                    + "Advance that clock instead."
             );
         timeProvider.Advance(delta);
     }

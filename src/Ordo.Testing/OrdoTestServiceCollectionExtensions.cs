@@ -25,6 +25,12 @@ public static class OrdoTestServiceCollectionExtensions
     /// <param name="options">The options, or null for the defaults.</param>
     /// <returns>The same services, for chaining.</returns>
     /// <exception cref="ArgumentException">An option is outside its limits.</exception>
+    /// <example>
+    /// <code>
+    /// await using var app = new WebApplicationFactory&lt;Program&gt;().WithWebHostBuilder(host =>
+    ///     host.ConfigureTestServices(services => services.UseOrdoInMemory()));
+    /// </code>
+    /// </example>
     public static IServiceCollection UseOrdoInMemory(this IServiceCollection services, OrdoTestOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(services);
@@ -58,6 +64,6 @@ public static class OrdoTestServiceCollectionExtensions
         options.Members.Clear();
         options.MemberId = OrdoTestMember.MemberId;
         options.ApiPort = 0;
-        options.DataDirectory = "memory"; // Only a name, for the log.
+        options.DataDirectory = "memory"; // This name only appears in log messages.
     }
 }

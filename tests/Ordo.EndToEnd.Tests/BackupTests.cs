@@ -51,7 +51,7 @@ public sealed class BackupTests
             TestContext.Current.CancellationToken
         );
         Assert.Equal(
-            ["invoices goes on", "new did not exist and was created with start 1, step 1 and no format"],
+            ["invoices is released", "new did not exist and was created with start 1, step 1 and no format"],
             (await RunOnRestoredAsync("seq", "release", "--above", "last"))
                 .AssertSuccess()
                 .Select(line => line.Split(';')[0])
@@ -65,7 +65,7 @@ public sealed class BackupTests
         );
         (await RunOnRestoredAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "restored from a backup");
         Assert.StartsWith(
-            "all sequences of the backup go on",
+            "all sequences of the backup are released",
             Assert.Single((await RunOnRestoredAsync("seq", "release", "--advance", "100")).AssertSuccess()),
             StringComparison.Ordinal
         );
@@ -192,8 +192,8 @@ public sealed class BackupTests
             "hello",
             TestContext.Current.CancellationToken
         );
-        (await RestoreAsync("cut", "new")).AssertFailedWithOneErrorLine(1, "cut off or damaged");
-        (await RestoreAsync("foreign", "new")).AssertFailedWithOneErrorLine(1, "no backup of an Ordo cluster");
+        (await RestoreAsync("cut", "new")).AssertFailedWithOneErrorLine(1, "truncated or corrupt");
+        (await RestoreAsync("foreign", "new")).AssertFailedWithOneErrorLine(1, "not an Ordo backup");
         (await RestoreAsync("missing", "new")).AssertFailedWithOneErrorLine(1, "missing");
         (await RestoreAsync("ordo.backup", "new", "--above", "invoices")).AssertFailedWithOneErrorLine(
             2,
@@ -214,7 +214,7 @@ public sealed class BackupTests
         );
         (await cluster.RunOrdoAsync("backup", "ordo.backup", "--keep", "3")).AssertFailedWithOneErrorLine(
             2,
-            "want a directory"
+            "require a directory"
         );
         (
             await TestChildProcess.RunOrdoAsync(
@@ -224,7 +224,7 @@ public sealed class BackupTests
                 "--server",
                 $"{TestPortAllocator.AllocateTcp()}"
             )
-        ).AssertFailedWithOneErrorLine(1, "No member gave a backup");
+        ).AssertFailedWithOneErrorLine(1, "The backup could not be downloaded");
         Assert.Equal(backupBytes, await File.ReadAllBytesAsync(file, TestContext.Current.CancellationToken));
         Assert.Equal(["2"], await cluster.RunOrdoAndGetOutputAsync("next", "invoices"));
 

@@ -22,8 +22,8 @@ public sealed class BadInputTests
     [InlineData("1 to 200 characters", "next", "in voices")]
     [InlineData("visible ASCII", "next", "invoices", "--key", "ä")]
     [InlineData("host:port", "next", "invoices", "--server", "nowhere")]
-    [InlineData("cannot stand in a URL", "next", ".")]
-    [InlineData("cannot stand in a URL", "seq", "show", "..")]
+    [InlineData("cannot be used in a URL", "next", ".")]
+    [InlineData("cannot be used in a URL", "seq", "show", "..")]
     [InlineData("--set must be KEY=VALUE, not 'bla'", "serve", "--set", "bla")]
     [InlineData("is a directory", "serve", "--config", "/")]
     [InlineData("no 'ordo seq rename'", "seq", "rename", "a", "b")]
@@ -31,7 +31,7 @@ public sealed class BadInputTests
     [InlineData("needs --yes; nothing was removed", "seq", "rm", "invoices")]
     [InlineData("needs --yes; nothing was removed", "topic", "rm", "news")]
     [InlineData(
-        "--max-age must be 1 second to 36500 days, or 0 for ever",
+        "--max-age must be 1 second to 36500 days, or 0 for no limit",
         "topic",
         "create",
         "news",
@@ -209,7 +209,7 @@ public sealed class BadInputTests
         );
         (await cluster.RunOrdoAsync("next", "tickets")).AssertFailedWithOneErrorLine(1, "was removed", "start 130");
         Assert.Equal(
-            ["created tickets; the one that was removed would have gone on with 130"],
+            ["created tickets; the removed sequence would have continued at 130"],
             await cluster.RunOrdoAndGetOutputAsync("seq", "create", "tickets")
         );
     }
@@ -241,11 +241,20 @@ public sealed class BadInputTests
             "--base-port",
             $"{MemberPorts.AllocateBasePort(3)}"
         );
-        up.AssertFailedWithOneErrorLine(
-            1,
-            $"'{data}' cannot hold the data",
-            "Give --data a directory that can be written"
-        );
+        up.AssertFailedWithOneErrorLine(1, $"'{data}' cannot hold the data", "Set --data to a writable directory");
+    }
+
+    [Theory]
+    [InlineData("ca.pem", "ca.key")]
+    [InlineData("ca.key", "ca.pem")]
+    public async Task Certs_does_not_overwrite_an_incomplete_CA(string present, string missing)
+    {
+        using var folder = new TemporaryFolder();
+        var file = Path.Combine(folder.Path, present);
+        await File.WriteAllTextAsync(file, "original", TestContext.Current.CancellationToken);
+        var certs = await TestChildProcess.RunOrdoAsync(folder.Path, "certs", "dev", "--out", ".");
+        certs.AssertFailedWithOneErrorLine(1, $"{missing}' is missing");
+        Assert.Equal("original", await File.ReadAllTextAsync(file, TestContext.Current.CancellationToken));
     }
 
     [Fact]
@@ -288,7 +297,7 @@ public sealed class BadInputTests
         await cluster.OrdoUpProcess.TerminateAndWaitAsync();
         (
             await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up", "--members", "5")
-        ).AssertFailedWithOneErrorLine(2, "cluster of 3 members, not of 5");
+        ).AssertFailedWithOneErrorLine(2, "cluster of 3 members, not 5");
         (
             await TestChildProcess.RunOrdoAsync(cluster.WorkingDirectory, "up", "--base-port", "7000")
         ).AssertFailedWithOneErrorLine(2, "has other ports");

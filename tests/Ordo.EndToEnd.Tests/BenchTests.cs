@@ -87,7 +87,7 @@ public sealed class BenchTests
         ]);
         Assert.StartsWith("callers", output[0], StringComparison.Ordinal);
         Assert.StartsWith("6 ", output[1], StringComparison.Ordinal);
-        Assert.StartsWith("No id was lost or doubled: ", output[^1], StringComparison.Ordinal);
+        Assert.StartsWith("No ID was lost or duplicated: ", output[^1], StringComparison.Ordinal);
         Assert.Equal(["name  last  step"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
 
         (
@@ -174,7 +174,7 @@ public sealed class BenchTests
             && Directory.GetFiles(folder.Path, "wal-*", SearchOption.AllDirectories).Length >= 3
         );
         Assert.Equal(1, await bench.InterruptGroupAndWaitAsync());
-        Assert.Contains("Stopped before the end", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
+        Assert.Contains("was interrupted", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
         Assert.Empty(bench.OutputLines);
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
         Assert.All(processes, process => Assert.True(UnixProcess.HasExited(process)));
@@ -199,7 +199,7 @@ public sealed class BenchTests
             (await cluster.RunOrdoAndGetOutputAsync("seq", "ls")).Count > 1
         );
         Assert.Equal(1, await bench.TerminateAndWaitAsync());
-        Assert.Contains("Stopped before the end", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
+        Assert.Contains("was interrupted", Assert.Single(bench.ErrorLines), StringComparison.Ordinal);
         Assert.Equal(["name  last  step"], await cluster.RunOrdoAndGetOutputAsync("seq", "ls"));
     }
 
@@ -215,7 +215,7 @@ public sealed class BenchTests
                 ["bench", "next", "--data", "."],
                 invalidEnvironment
             )
-        ).AssertFailedWithOneErrorLine(1, "ended at its start: exit code 2: ", "election:timeoutMinMs");
+        ).AssertFailedWithOneErrorLine(1, "exited during startup: exit code 2: ", "election:timeoutMinMs");
         Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
     }
 
@@ -251,7 +251,7 @@ public sealed class BenchTests
     }
 
     [Theory]
-    [InlineData("verb is missing", "bench")]
+    [InlineData("command is missing", "bench")]
     [InlineData(
         "--callers must be numbers from 1 to 65536, such as 1,64,256, not '1,x'",
         "bench",
@@ -261,7 +261,7 @@ public sealed class BenchTests
     )]
     [InlineData("--callers must be", "bench", "next", "--callers", "0")]
     [InlineData("--seconds must be 0.1 to 600 seconds, not 'x'", "bench", "next", "--seconds", "x")]
-    [InlineData("leave them out", "bench", "next", "--members", "3", "--server", "7410")]
+    [InlineData("cannot be combined with --server", "bench", "next", "--members", "3", "--server", "7410")]
     [InlineData("host:port", "bench", "next", "--server", "nowhere")]
     [InlineData("--sekunden", "bench", "next", "--sekunden", "1")]
     public async Task Invalid_arguments_report_one_error(string expectedError, params string[] arguments) =>

@@ -17,12 +17,12 @@ public sealed class ClientConnectionTests
             $"ulimit -n 1024; exec ./ordo up --base-port {port}"
         );
         await up.WaitForOutputLineAsync(line => line.StartsWith("ready", StringComparison.Ordinal));
-        await up.WaitForErrorLineAsync(line => line.Contains("may have 1024 files open", StringComparison.Ordinal));
+        await up.WaitForErrorLineAsync(line => line.Contains("open file limit is 1024", StringComparison.Ordinal));
         Assert.Single(up.ErrorLines, OrdoServeCluster.IsUnexpectedWarningLogLine);
 
         var clients = await Task.WhenAll(Enumerable.Range(0, 1500).Select(_ => OpenIdleConnectionAsync(port + 10)));
         await up.WaitForErrorLineAsync(line =>
-            line.Contains("The API port has its 182 connections", StringComparison.Ordinal)
+            line.Contains("The API port is at its limit of 182 connections", StringComparison.Ordinal)
         );
         var ids = await TestChildProcess.RunOrdoAsync(
             folder.Path,

@@ -12,14 +12,11 @@ public sealed class DemoCommandTests
     {
         var lines = (await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), ShortRunArguments)).AssertSuccess();
         Assert.Equal(5, lines.Count);
-        Assert.EndsWith("3 members run, and 12 callers take ids", lines[0], StringComparison.Ordinal);
+        Assert.EndsWith("3 members are running, and 12 callers request IDs", lines[0], StringComparison.Ordinal);
         Assert.Matches(@"s  member \d, the leader, was killed \(SIGKILL\)$", lines[1]);
-        Assert.Matches(@"s  next id after \d+ ms; longest wait of a caller \d+ ms; member \d leads$", lines[2]);
+        Assert.Matches(@"s  next ID after \d+ ms; max latency \d+ ms; member \d is the leader$", lines[2]);
         Assert.Matches(@"s  member \d was started again and is ready after \d+ ms$", lines[3]);
-        Assert.Matches(
-            @"^\d+ ids given, none lost, none doubled; gaps of \d+ ms, longest wait of a caller \d+ ms$",
-            lines[4]
-        );
+        Assert.Matches(@"^\d+ IDs issued, none lost, none duplicated; downtime \d+ ms, max latency \d+ ms$", lines[4]);
     }
 
     [Fact]
@@ -46,11 +43,15 @@ public sealed class DemoCommandTests
     public async Task Interrupt_stops_the_members_and_prints_a_summary()
     {
         await using var demo = TestChildProcess.StartOrdo(Path.GetTempPath(), "demo", "--seconds", "60");
-        await demo.WaitForOutputLineAsync(line => line.EndsWith("callers take ids", StringComparison.Ordinal));
+        await demo.WaitForOutputLineAsync(line => line.EndsWith("callers request IDs", StringComparison.Ordinal));
         var members = UnixProcess.GetChildProcessIds(demo.ProcessId);
         Assert.Equal(3, members.Count);
         Assert.Equal(0, await demo.TerminateAndWaitAsync());
-        Assert.EndsWith("none lost, none doubled; nobody was killed", demo.OutputLines[^1], StringComparison.Ordinal);
+        Assert.EndsWith(
+            "none lost, none duplicated; no member was killed",
+            demo.OutputLines[^1],
+            StringComparison.Ordinal
+        );
         Assert.All(members, member => Assert.True(UnixProcess.HasExited(member)));
     }
 
@@ -72,7 +73,7 @@ public sealed class DemoCommandTests
         );
         Assert.Contains("│ member │", screen, StringComparison.Ordinal);
         Assert.Contains("killed", screen, StringComparison.Ordinal);
-        Assert.Contains("none lost, none doubled", screen, StringComparison.Ordinal);
+        Assert.Contains("none lost, none duplicated", screen, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -102,7 +102,7 @@ public sealed partial class DocumentedCommandsTests
         var output = (
             await TestChildProcess.RunAsync(folder.Path, "/bin/sh", ["-c", $"{shortened} --data ."])
         ).AssertSuccess();
-        Assert.Contains(output, line => line.Contains("lost or doubled", StringComparison.Ordinal));
+        Assert.Contains(output, line => line.Contains("lost or duplicated", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -289,7 +289,7 @@ public sealed class EtcdBackendTests
         await etcd.RestartFromSnapshotAsync("old");
         Assert.Equal(1, await cluster.GetMemberProcess(1).WaitForExitAsync());
         Assert.Contains(
-            "it was set back to an older snapshot",
+            "it was restored from an older snapshot",
             cluster.GetMemberStderrLines(1)[^1],
             StringComparison.Ordinal
         );
@@ -297,7 +297,7 @@ public sealed class EtcdBackendTests
         {
             Assert.Equal(1, await cluster.StartMember(member).WaitForExitAsync());
             Assert.Contains(
-                "it was set back to an older snapshot",
+                "it was restored from an older snapshot",
                 cluster.GetMemberStderrLines(member)[^1],
                 StringComparison.Ordinal
             );
@@ -560,7 +560,7 @@ public sealed class EtcdBackendTests
         );
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(
-            "this is another etcd, or another prefix (etcd:prefix)",
+            "Check that etcd:servers and etcd:prefix have not changed",
             result.ErrorLines[^1],
             StringComparison.Ordinal
         );
@@ -654,7 +654,7 @@ public sealed class EtcdBackendTests
         );
         Assert.Equal(1, second.ExitCode);
         Assert.Contains(
-            $"and the list of members here says 127.0.0.1:{basePort + 1}",
+            $"but the local member list has 127.0.0.1:{basePort + 1}",
             second.ErrorLines[^1],
             StringComparison.Ordinal
         );
@@ -719,7 +719,7 @@ public sealed class EtcdBackendTests
         await using var waitingMember = TestChildProcess.StartOrdo(cluster.WorkingDirectory, "serve", "--member", "2");
         await AssertReportedAsync("whether etcd:servers is right");
         etcd.StartServer(0);
-        await AssertReportedAsync("See whether etcd:prefix is right");
+        await AssertReportedAsync("so this member is waiting. Check etcd:prefix");
         cluster.StartMember(1);
         await Eventually.TrueAsync("member 2 is ready", cluster.GetMemberClient(2).IsReadyAsync);
 

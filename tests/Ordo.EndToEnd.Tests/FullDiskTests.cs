@@ -58,7 +58,7 @@ public sealed class FullDiskTests
             StringComparison.Ordinal
         );
         Assert.Contains(
-            $". Once that is mended, start it again with: {Repository.OrdoExecutablePath} serve --config ",
+            $". After you fix the cause, start it again with: {Repository.OrdoExecutablePath} serve --config ",
             up.OutputLines[^1],
             StringComparison.Ordinal
         );
@@ -106,7 +106,7 @@ public sealed class FullDiskTests
                 Array.Exists(responses, response =>
                     response.StatusCode != HttpStatusCode.OK
                     && response.Body.Contains("disk", StringComparison.Ordinal)
-                    && !response.Body.Contains("does not answer", StringComparison.Ordinal) // That is a slow flush.
+                    && !response.Body.Contains("is not responding", StringComparison.Ordinal) // That is a slow flush.
                 )
             )
             {

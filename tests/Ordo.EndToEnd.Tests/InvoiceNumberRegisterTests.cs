@@ -186,7 +186,7 @@ public sealed class InvoiceNumberRegisterTests
         );
         (
             await cluster.RunOrdoAsync("seq", "register", "tickets", "--archive", "tickets.csv")
-        ).AssertFailedWithOneErrorLine(1, "'tickets.csv' is there already");
+        ).AssertFailedWithOneErrorLine(1, "'tickets.csv' already exists");
         Assert.Equal(
             6001,
             (
@@ -231,7 +231,7 @@ public sealed class InvoiceNumberRegisterTests
         ).AssertSuccess();
         (
             await cluster.RunOrdoAsync("seq", "check", "tickets", "--issued", "issued", "--archive", "issued")
-        ).AssertFailedWithOneErrorLine(1, "'issued' is no archive");
+        ).AssertFailedWithOneErrorLine(1, "'issued' is not a register archive");
     }
 
     [Theory]

@@ -38,7 +38,7 @@ public sealed class MembershipTests
                 async () => (replaced = await RunClusterCommandAsync(cluster, "replace", $"{id}")).ExitCode == 0
             );
             Assert.StartsWith(
-                $"member {id} is awaited: start it with an empty directory",
+                $"member {id} can now rejoin. Start it with an empty data directory",
                 Assert.Single(replaced!.OutputLines),
                 StringComparison.Ordinal
             );
@@ -85,21 +85,21 @@ public sealed class MembershipTests
         Assert.Equal(2, (await cluster.GetMemberClient(4).NextIdsAsync("invoices")).FirstIssuedId);
         (await RunClusterCommandAsync(cluster, "add", address)).AssertFailedWithOneErrorLine(
             1,
-            "Member 4 belongs to the cluster already"
+            "Member 4 already belongs to the cluster"
         );
         Assert.StartsWith(
-            "member 4 votes",
+            "member 4 is a voter",
             Assert.Single((await RunClusterCommandAsync(cluster, "promote", "4")).OutputLines),
             StringComparison.Ordinal
         );
 
         (await RunClusterCommandAsync(cluster, "replace", "4")).AssertFailedWithOneErrorLine(
             1,
-            "is there with its directory: there is nothing to replace"
+            "is running with its data directory, so there is nothing to replace"
         );
         (await RunClusterCommandAsync(cluster, "remove", "9")).AssertFailedWithOneErrorLine(
             1,
-            "There is no member 9; the cluster has 1, 2, 3, 4."
+            "There is no member 9. The members are 1, 2, 3, 4."
         );
         Assert.StartsWith(
             "member 4 was removed",
@@ -128,7 +128,7 @@ public sealed class MembershipTests
             servers
         );
 
-        Assert.Equal(["member 4 votes"], promoted.AssertSuccess());
+        Assert.Equal(["member 4 is a voter"], promoted.AssertSuccess());
 
         static async Task<WebApplication> StartFakeMemberAsync(FakeClusterService service)
         {
@@ -221,7 +221,7 @@ public sealed class MembershipTests
         await Eventually.TrueAsync("it is told why", () =>
             cluster
                 .GetMemberStderrLines(1)
-                .Any(line => line.Contains("speak TLS only: set tls:ca", StringComparison.Ordinal))
+                .Any(line => line.Contains("requires TLS between members. Set tls:ca", StringComparison.Ordinal))
         );
     }
 
@@ -231,7 +231,7 @@ public sealed class MembershipTests
         await using var cluster = await OrdoServeCluster.StartAsync(1);
         (await RunClusterCommandAsync(cluster, "remove", "1")).AssertFailedWithOneErrorLine(
             1,
-            "Member 1 has the only vote. Add another member first."
+            "Member 1 is the only voter. Add another member first."
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
     }

@@ -10,7 +10,6 @@ namespace Ordo.EndToEnd.Tests;
 [Tier(TestTier.All)]
 public sealed class MixedVersionsTests
 {
-    private const string NoOlderVersionSkipReason = "No earlier build uses the current storage and peer formats yet.";
     private const string SequenceName = "invoices";
     private const int CallerCount = 32;
 
@@ -23,7 +22,7 @@ public sealed class MixedVersionsTests
     /// First two of the three are old; then one, none, and at last another one, which goes back. No call fails, and
     /// none has a key.
     /// </summary>
-    [Fact(Skip = NoOlderVersionSkipReason)]
+    [Fact]
     public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call()
     {
         var baseline = await OlderVersionBuild.GetOrBuildExecutableAsync();

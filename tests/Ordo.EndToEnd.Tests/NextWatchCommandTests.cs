@@ -16,7 +16,7 @@ public sealed class NextWatchCommandTests
 
         Assert.Equal(Enumerable.Range(1, watch.OutputLines.Count).Select(id => $"{id}"), watch.OutputLines);
         Assert.StartsWith(
-            $"ordo: {watch.OutputLines.Count} ids in ",
+            $"ordo: {watch.OutputLines.Count} IDs in ",
             Assert.Single(watch.ErrorLines),
             StringComparison.Ordinal
         );
@@ -66,8 +66,8 @@ public sealed class NextWatchCommandTests
     }
 
     [Theory]
-    [InlineData("leave it out, or --watch", "--watch", "--key", "k")]
-    [InlineData("--interval is for --watch", "--interval", "1")]
+    [InlineData("--key cannot be combined with --watch", "--watch", "--key", "k")]
+    [InlineData("--interval requires --watch", "--interval", "1")]
     [InlineData("--interval must be 0 to 3600 seconds, not '-1'", "--watch", "--interval", "-1")]
     public async Task Invalid_arguments_report_one_error(string expectedError, params string[] options) =>
         (

@@ -80,14 +80,14 @@ public sealed class TopicCommandTests
         );
         Assert.Empty(await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer"));
         Assert.Equal(
-            ["mailer goes on with 3"],
+            ["mailer continues at offset 3"],
             await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "3")
         );
         Assert.Equal(
             ["3\tthree"],
             await cluster.RunOrdoAndGetOutputAsync("topic", "read", "news", "--consumer", "mailer")
         );
-        Assert.Equal(["replicas leave out 2"], await cluster.RunOrdoAndGetOutputAsync("topic", "skip", "news", "2"));
+        Assert.Equal(["replicas skip offset 2"], await cluster.RunOrdoAndGetOutputAsync("topic", "skip", "news", "2"));
 
         var output = await cluster.RunOrdoAndGetOutputAsync(
             "topic",
@@ -99,7 +99,7 @@ public sealed class TopicCommandTests
             "1"
         );
         Assert.Equal(
-            ["max messages: 1", "max bytes: none", "max age: 7 days", "reader mailer: goes on with 4"],
+            ["max messages: 1", "max bytes: none", "max age: 7 days", "consumer mailer: next offset 4"],
             output.TakeLast(4)
         );
         (await cluster.RunOrdoAsync("topic", "read", "news", "--from", "1")).AssertFailedWithOneErrorLine(
@@ -107,7 +107,10 @@ public sealed class TopicCommandTests
             "no longer has these messages",
             "from offset 3"
         );
-        Assert.Equal(["forgot mailer"], await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "0"));
+        Assert.Equal(
+            ["removed consumer mailer"],
+            await cluster.RunOrdoAndGetOutputAsync("topic", "move", "news", "mailer", "0")
+        );
         Assert.Equal(["removed news"], await cluster.RunOrdoAndGetOutputAsync("topic", "rm", "news", "--yes"));
         Assert.Equal(["name  first  last  bytes"], await cluster.RunOrdoAndGetOutputAsync("topic", "ls"));
     }

@@ -134,10 +134,8 @@ internal static class BenchmarkCommands
         {
             useEtcd,
         };
-        return BenchCommand.AddBenchmarkOptionsAndAction(
-            command,
-            defaultRounds: 1,
-            (parsed, options, json, stop) => MeasureThroughputAsync(parsed.GetValue(useEtcd), options, json, stop)
+        return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 1, (parsed, options, json, stop) =>
+            MeasureThroughputAsync(parsed.GetValue(useEtcd), options, json, stop)
         );
     }
 

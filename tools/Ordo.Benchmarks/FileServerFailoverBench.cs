@@ -53,7 +53,7 @@ internal sealed class FileServerFailoverBench(int firstPort)
                 var times = await bench.MeasureFailoverTimesAsync((int)(parsed.GetValue(rounds) ?? 10), stop);
                 times.Sort();
                 Console.Out.WriteLine(
-                    $"{times.Count} failovers: median {times[times.Count / 2]:F0} ms, maximum {times[^1]:F0} ms. No change was lost or doubled."
+                    $"{times.Count} failovers: median {times[times.Count / 2]:F0} ms, maximum {times[^1]:F0} ms. No change was lost or duplicated."
                 );
             })
         );

@@ -40,7 +40,7 @@ internal static class RestartBench
 
     /// <summary>Runs it on a cluster of its own, which is gone afterwards.</summary>
     /// <exception cref="CommandException">
-    /// A member does not start, or an id was lost or doubled over all the restarts.
+    /// A member does not start, or an id was lost or duplicated over all the restarts.
     /// </exception>
     /// <exception cref="OperationCanceledException">It was stopped.</exception>
     public static async Task<RestartBenchResult> RunAsync(
@@ -105,7 +105,7 @@ internal static class RestartBench
 
         recorder.Add(await workload.RequestIdsAsync(0), TimeSpan.Zero);
         return recorder.FindMissingOrDuplicateId(step: 1) is { } violation
-            ? throw new CommandException($"An id was lost or doubled: {violation}.")
+            ? throw new CommandException($"An ID was lost or duplicated: {violation}.")
             : new RestartBenchResult(recorder.Count, seconds, memberResults);
     }
 
@@ -127,7 +127,7 @@ internal static class RestartBench
         Console.Out.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{result.IssuedIdCount} ids, all but the last of them in {result.IdIssuingSeconds:F1} s; none was lost or doubled, the restarts included."
+                $"{result.IssuedIdCount} ids, all but the last of them in {result.IdIssuingSeconds:F1} s; none was lost or duplicated, the restarts included."
             )
         );
     }

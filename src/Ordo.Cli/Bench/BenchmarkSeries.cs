@@ -2,9 +2,9 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Bench;
 
-/// <summary>What a benchmark under load was asked for.</summary>
-/// <param name="RoundsPerPlan">How often each is run; the fastest counts.</param>
-/// <param name="DataDirectory">Where the data of its own cluster goes; null for the place of temporary data.</param>
+/// <summary>The settings of a load benchmark.</summary>
+/// <param name="RoundsPerPlan">How often each plan runs. The fastest round is reported.</param>
+/// <param name="DataDirectory">Where the temporary cluster stores its data, or null for the default.</param>
 internal sealed record BenchOptions(
     IReadOnlyList<int> CallerCounts,
     TimeSpan MeasuredDuration,
@@ -14,7 +14,7 @@ internal sealed record BenchOptions(
 )
 {
     /// <summary>
-    /// The runs of one round. One caller is measured at the leader and at a follower, where there is one.
+    /// Creates the plans to run. A single caller is measured at the leader and, if there is one, at a follower.
     /// </summary>
     public IEnumerable<LoadPlan> CreateLoadPlans(int memberCount)
     {
@@ -32,7 +32,7 @@ internal sealed record BenchOptions(
     }
 }
 
-/// <summary>The runs of one load: of each plan the fastest counts, and the ids of every run are checked.</summary>
+/// <summary>Collects the runs of one workload, and checks the IDs of every run.</summary>
 internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int idsPerRequest)
 {
     private readonly List<List<LoadResult>> _roundResultsByPlan = [];
@@ -40,22 +40,20 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
 
     public string Name => name;
 
-    /// <summary>How many ids a request asks for.</summary>
     public int IdsPerRequest => idsPerRequest;
 
-    /// <summary>All rounds of each plan.</summary>
     public IReadOnlyList<IReadOnlyList<LoadResult>> RoundResultsByPlan => _roundResultsByPlan;
 
     public IReadOnlyList<LoadResult> FastestResultPerPlan =>
         [.. _roundResultsByPlan.Select(rounds => rounds.MaxBy(run => run.RequestsPerSecond)!)];
 
-    /// <summary>How many ids were checked, those of warm-ups included.</summary>
+    /// <summary>The number of IDs that were checked, including those of warm-ups.</summary>
     public long CheckedIdCount { get; private set; }
 
-    /// <summary>What is wrong with the ids, a sentence for each run.</summary>
+    /// <summary>One description for each run that had a missing or duplicate ID.</summary>
     public IReadOnlyList<string> IdViolations => _idViolations;
 
-    /// <summary>Makes all runs; each run of one load is followed by the same run of the next.</summary>
+    /// <summary>Runs all plans. The workloads alternate, so that background load affects them equally.</summary>
     public static async Task RunInterleavedAsync(
         BenchOptions options,
         IReadOnlyList<BenchmarkSeries> allSeries,
@@ -81,12 +79,12 @@ internal sealed class BenchmarkSeries(string name, IBenchmarkWorkload load, int 
         }
     }
 
-    /// <summary>Ends the verb as failed when an id was lost or doubled.</summary>
+    /// <summary>Fails the command if an ID was missing or duplicated.</summary>
     public void ThrowIfIdViolations()
     {
         if (_idViolations.Count > 0)
         {
-            throw new CommandException($"An id was lost or doubled: {string.Join("; ", _idViolations)}.");
+            throw new CommandException($"An ID was lost or duplicated: {string.Join("; ", _idViolations)}.");
         }
     }
 

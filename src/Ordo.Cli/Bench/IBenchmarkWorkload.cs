@@ -7,23 +7,19 @@ internal interface IBenchmarkWorkload
 {
     int MemberCount { get; }
 
-    /// <summary>Which member leads, counted from 0.</summary>
+    /// <summary>Returns the zero-based index of the leader.</summary>
     Task<int> FindLeaderIndexAsync(CancellationToken stop);
 
-    /// <summary>Begins anew, so that the first number of the next run is 1.</summary>
+    /// <summary>Prepares a new run, whose first ID is 1.</summary>
     void RestartIdNumberingForNewRun();
 
-    /// <summary>
-    /// One request to a member, counted from 0: gives the number that came of it, or the first of several.
-    /// </summary>
+    /// <summary>Sends one request to the member with this index, and returns the first ID of the response.</summary>
     ValueTask<long> RequestIdsAsync(int member);
 
     MemberResourceUsage GetTotalMemberResourceUsage();
 }
 
-/// <summary>
-/// What all members have spent since they started: flushes, processor time, bytes allocated. Null is not known.
-/// </summary>
+/// <summary>The resources that all members have used since they started. A null value is unknown.</summary>
 internal readonly record struct MemberResourceUsage(double? DiskFlushCount, TimeSpan? CpuTime, double? AllocatedBytes)
 {
     public static MemberResourceUsage operator -(MemberResourceUsage end, MemberResourceUsage start) =>

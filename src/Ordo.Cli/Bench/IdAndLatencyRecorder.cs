@@ -1,8 +1,8 @@
 namespace Ordo.Cli.Bench;
 
-/// <summary>The numbers that callers got and how long each took, kept without allocating anything.</summary>
-/// <param name="capacity">After how many numbers it is full.</param>
-/// <param name="callers">How many callers there are at most: each may keep one more than there is room for.</param>
+/// <summary>Records the IDs that callers receive and their latencies, without allocating memory.</summary>
+/// <param name="capacity">The number of samples after which the recorder is full.</param>
+/// <param name="callers">The maximum number of callers. Each may add one sample beyond the capacity.</param>
 internal sealed class IdAndLatencyRecorder(int capacity, int callers)
 {
     private const int CapacityPerSecondOfRun = 600_000; // More than any run can reach.
@@ -12,7 +12,7 @@ internal sealed class IdAndLatencyRecorder(int capacity, int callers)
     private readonly int[] _latencyTicks = new int[capacity + callers];
     private int _count;
 
-    /// <summary>One with room for all that callers get in some time, within limits.</summary>
+    /// <summary>Creates a recorder for a run of this duration, with at most <see cref="MaxSamples"/> samples.</summary>
     public static IdAndLatencyRecorder ForDuration(TimeSpan duration, int callers) =>
         new((int)Math.Clamp(duration.TotalSeconds * CapacityPerSecondOfRun, 1, MaxSamples), callers);
 
@@ -22,9 +22,7 @@ internal sealed class IdAndLatencyRecorder(int capacity, int callers)
 
     public void Clear() => _count = 0;
 
-    /// <summary>
-    /// Keeps a number. False when there is no room for another one: the caller then asks for no more.
-    /// </summary>
+    /// <summary>Records a sample. Returns false if the recorder is now full, and the caller must then stop.</summary>
     public bool Add(long number, TimeSpan latency)
     {
         var index = Interlocked.Increment(ref _count) - 1;
@@ -33,9 +31,7 @@ internal sealed class IdAndLatencyRecorder(int capacity, int callers)
         return index + 1 < capacity;
     }
 
-    /// <summary>
-    /// The times below which half, and 99 of 100, of the requests from one count to another stayed. It sorts them.
-    /// </summary>
+    /// <summary>Computes the median and 99th percentile of a range of latencies, which it sorts in place.</summary>
     public (double P50Ms, double P99Ms) ComputeLatencyPercentiles(int start, int end)
     {
         if (end <= start)
@@ -49,7 +45,8 @@ internal sealed class IdAndLatencyRecorder(int capacity, int callers)
     }
 
     /// <summary>
-    /// What is wrong with the numbers; null when 1, 1 + step, 1 + 2·step, … came once each. It sorts them.
+    /// Describes the first missing or duplicate ID. Returns null if 1, 1 + step, 1 + 2·step and so on each occur once.
+    /// The IDs are sorted in place.
     /// </summary>
     public string? FindMissingOrDuplicateId(int step)
     {
@@ -60,9 +57,7 @@ internal sealed class IdAndLatencyRecorder(int capacity, int callers)
         {
             if (number != expected)
             {
-                return number < expected
-                    ? $"{number} was given twice"
-                    : $"{expected} was given to nobody, and {number} was";
+                return number < expected ? $"{number} was issued twice" : $"{expected} is missing before {number}";
             }
 
             expected += step;

@@ -3,20 +3,20 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Bench;
 
-/// <summary>How many callers ask whom, and for how long.</summary>
-/// <param name="CallerCount">How many ask at the same time, each for the next one as soon as it has an answer.</param>
-/// <param name="TargetRole">Where they ask: one of the names below.</param>
+/// <summary>The callers, target and duration of one run.</summary>
+/// <param name="CallerCount">The number of concurrent callers. Each has one request in flight at a time.</param>
+/// <param name="TargetRole">The members that receive the requests, as one of the constants of this type.</param>
 internal sealed record LoadPlan(int CallerCount, string TargetRole, TimeSpan WarmUpDuration, TimeSpan MeasuredDuration)
 {
     public const string LeaderTarget = "leader";
     public const string FollowerTarget = "follower";
-    public const string AllMembersTarget = "all"; // They are spread over the members.
+    public const string AllMembersTarget = "all"; // The callers are spread over the members.
 }
 
-/// <summary>What came of a run, for the time that was measured.</summary>
-/// <param name="TotalRequestCount">How many were answered in all, before and after included: all of them were checked.</param>
-/// <param name="IdViolation">What is wrong with the numbers; null when each came once and none is missing.</param>
-/// <param name="Warnings">What a reader of the figures has to know, a sentence each.</param>
+/// <summary>The results of the measured interval of a run.</summary>
+/// <param name="TotalRequestCount">All completed requests, including those outside the measured interval.</param>
+/// <param name="IdViolation">The first missing or duplicate ID of the whole run, or null.</param>
+/// <param name="Warnings">Events that may have distorted the results.</param>
 internal sealed record LoadResult(
     LoadPlan Plan,
     int MeasuredRequestCount,
@@ -35,16 +35,14 @@ internal sealed record LoadResult(
 }
 
 /// <summary>One run of callers against a cluster.</summary>
-/// <remarks>
-/// They go on without a break from the warm-up to the end, so that what is measured has no beginning of its own.
-/// </remarks>
+/// <remarks>The callers do not pause after the warm-up, so the measurement contains no ramp-up.</remarks>
 internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder recorder, TimeProvider clock)
 {
     private volatile bool _isStopping;
 
-    /// <summary>Runs the plan and gives what came of it; what the recorder held before is forgotten.</summary>
+    /// <summary>Clears the recorder, runs the plan and returns the results.</summary>
     /// <exception cref="CommandException">
-    /// Nothing was answered, or the recorder was full before the warm-up ended.
+    /// No request completed, or the recorder filled up during the warm-up.
     /// </exception>
     public static async Task<LoadResult> RunAsync(
         IBenchmarkWorkload load,
@@ -56,7 +54,8 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
     )
     {
         var leader = await load.FindLeaderIndexAsync(stop);
-        load.GetTotalMemberResourceUsage(); // The first look has members compile for a second, which belongs into the warm-up.
+        // The first scrape causes about a second of JIT compilation in the members, which must not be measured.
+        load.GetTotalMemberResourceUsage();
         recorder.Clear();
         load.RestartIdNumberingForNewRun();
         var run = new LoadRun(load, recorder, clock);
@@ -78,12 +77,12 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
                 ? result
                 : result with
                 {
-                    Warnings = [.. result.Warnings, "another member leads now than at the beginning"],
+                    Warnings = [.. result.Warnings, "the leader changed during the run"],
                 };
         }
         finally
         {
-            // Every caller has its answer before this returns: nothing goes on behind a run that failed.
+            // Wait for all callers, so that a failed run leaves no request in flight.
             run._isStopping = true;
             await callersTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -94,7 +93,7 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         if (recorder.IsFull)
         {
             throw new CommandException(
-                $"{recorder.Count} requests were answered in the warm-up, and no more are kept: make --warm-up shorter."
+                $"The warm-up reached the limit of {recorder.Capacity} recorded requests. Use a shorter --warm-up."
             );
         }
 
@@ -142,7 +141,8 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         recorder.IsFull
             ?
             [
-                $"it ended after {seconds:F1} of {plan.MeasuredDuration.TotalSeconds:0.###} s: no more than {recorder.Capacity} requests are kept",
+                $"the run ended after {seconds:F1} of {plan.MeasuredDuration.TotalSeconds:0.###} s at the "
+                    + $"limit of {recorder.Capacity} recorded requests",
             ]
             : [];
 
@@ -170,18 +170,16 @@ internal sealed class LoadRun(IBenchmarkWorkload load, IdAndLatencyRecorder reco
         }
         finally
         {
-            _isStopping = true; // Whoever ends first, because it fails or has no room left, ends the others too.
+            _isStopping = true; // The first caller that fails or fills the recorder stops the others.
         }
     }
 
-    /// <summary>
-    /// Waits for the time to pass, or until the callers have ended: one has failed, or the recorder is full.
-    /// </summary>
+    /// <summary>Waits for the duration, or until the callers stop because of a failure or a full recorder.</summary>
     private async Task WaitForDurationOrCallerExitAsync(TimeSpan duration, Task callersTask, CancellationToken stop)
     {
         var first = await Task.WhenAny(callersTask, Task.Delay(duration, clock, stop));
 
-        // A stop from the terminal reaches the members too, so that callers fail because of it.
+        // Ctrl-C also stops the members, which makes callers fail. Report the cancellation instead of that failure.
         stop.ThrowIfCancellationRequested();
         await first;
     }

@@ -4,8 +4,8 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Bench;
 
-/// <summary>What a member did during the whole benchmark, and where it stands after it.</summary>
-/// <param name="FileSystemType">The type of the file system of its data; null is not known.</param>
+/// <summary>The disk activity of a member during the benchmark, and its memory usage afterward.</summary>
+/// <param name="FileSystemType">The file system of the data directory, or null if it is unknown.</param>
 internal sealed record BenchMemberStatistics(
     int MemberId,
     double DiskFlushCount,
@@ -19,10 +19,10 @@ internal sealed record NextIdBenchmarkResult(
     IReadOnlyList<BenchMemberStatistics> MemberStatistics
 );
 
-/// <summary>Measures ids per second and how long each takes, acknowledged after a flush on a majority.</summary>
+/// <summary>Measures the throughput and latency of IDs, each acknowledged after a quorum has flushed it.</summary>
 internal static class NextIdBenchmark
 {
-    /// <summary>Measures a cluster of its own, which is gone afterwards.</summary>
+    /// <summary>Measures a temporary cluster, and removes it afterward.</summary>
     public static async Task<NextIdBenchmarkResult> RunAsync(
         BenchOptions options,
         int memberCount,
@@ -46,11 +46,11 @@ internal static class NextIdBenchmark
         }
         finally
         {
-            progress.Show("ending what was started");
+            progress.Show("stopping the members");
         }
     }
 
-    /// <summary>Measures a cluster that runs, and leaves nothing in it, however this ends.</summary>
+    /// <summary>Measures an existing cluster, and removes the benchmark's sequences even after a failure.</summary>
     public static async Task<NextIdBenchmarkResult> RunAsync(
         BenchOptions options,
         IReadOnlyList<ApiServerAddress> servers,
@@ -68,7 +68,7 @@ internal static class NextIdBenchmark
         }
         finally
         {
-            progress.Show("removing what was created");
+            progress.Show("removing the benchmark's sequences");
             await load.RemoveSequencesAsync();
         }
     }
@@ -104,7 +104,7 @@ internal static class NextIdBenchmark
             TemporaryDirectory.EnsureDiskBacked(
                 $"The data of {member.ApiAddress}",
                 fileSystem,
-                "measure members that have it on a real disk"
+                "Measure members whose data is on a real disk"
             );
             return new BenchMemberStatistics(
                 load.MemberIds[index],

@@ -50,7 +50,7 @@ internal static class NextIdBenchmarkReport
             )
         );
 
-    /// <summary>The table of the runs, and what a reader of it has to know.</summary>
+    /// <summary>Prints the table of runs, followed by its legend and any warnings.</summary>
     public static void WriteResultsTable(BenchmarkSeries series)
     {
         var table = new TextTable("callers", "ids/s", "p50 ms", "p99 ms", "flushes", "CPU µs", "B", "own µs", "own B");
@@ -74,7 +74,8 @@ internal static class NextIdBenchmarkReport
 
         table.WriteToConsole();
         Console.Out.WriteLine(
-            "For each id: flushes, processor time and bytes allocated of all members; own: the same of this process, which called."
+            "Flushes, CPU time and allocated bytes (B) are per ID, summed over all members. The 'own' "
+                + "columns show this client process."
         );
         foreach (
             var (run, warning) in series.FastestResultPerPlan.SelectMany(run =>
@@ -90,11 +91,12 @@ internal static class NextIdBenchmarkReport
     {
         if (series.IdViolations.Count == 0)
         {
-            Console.Out.WriteLine($"No id was lost or doubled: {series.CheckedIdCount} ids checked, warm-up included.");
+            Console.Out.WriteLine(
+                $"No ID was lost or duplicated: {series.CheckedIdCount} IDs checked, including the warm-up."
+            );
         }
     }
 
-    /// <summary>A run as programs read it.</summary>
     public static object ToJsonObject(LoadResult run, int idsPerRequest)
     {
         var ids = (double)run.MeasuredRequestCount * idsPerRequest;
@@ -117,7 +119,7 @@ internal static class NextIdBenchmarkReport
         };
     }
 
-    /// <summary>How many callers there were, and where when it was one.</summary>
+    /// <summary>Formats the number of callers, and their target if that is a single member.</summary>
     public static string FormatCallerCountAndTarget(LoadPlan plan) =>
         plan.TargetRole == LoadPlan.AllMembersTarget ? $"{plan.CallerCount}" : $"{plan.CallerCount} {plan.TargetRole}";
 

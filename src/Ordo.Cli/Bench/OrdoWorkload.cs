@@ -7,8 +7,8 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Bench;
 
-/// <summary>A member as it counts and spends.</summary>
-/// <param name="ProcessId">Its process; null when it is not ours.</param>
+/// <summary>A member whose resource usage is measured.</summary>
+/// <param name="ProcessId">The process ID, or null if the benchmark did not start the member.</param>
 internal sealed record BenchMember(ApiServerAddress ApiAddress, int? ProcessId)
 {
     public static IReadOnlyList<BenchMember> FromCluster(TemporaryCluster cluster) =>
@@ -21,7 +21,7 @@ internal sealed record BenchMember(ApiServerAddress ApiAddress, int? ProcessId)
 }
 
 /// <summary>
-/// An Ordo cluster under load: each member has a client that knows only its address, and so stays there.
+/// Puts load on an Ordo cluster. Each client knows the address of only one member, so it never fails over.
 /// </summary>
 internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPerRequest)
     : IBenchmarkWorkload,
@@ -34,8 +34,8 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan LeaderPollInterval = TimeSpan.FromMilliseconds(50);
 
-    // As long as names that people give: it travels with each request. In somebody's cluster it has to be one that is
-    // not there.
+    // The name has a typical length, because every request contains it. The random part avoids collisions with the
+    // sequences of an existing cluster.
     private readonly string _sequenceNamePrefix = $"bench-{Random.Shared.Next(0x1000000):x6}";
 
     private readonly OrdoClient[] _clients =
@@ -49,7 +49,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
 
     public int MemberCount => members.Count;
 
-    /// <summary>The numbers of the members, in the order of the list.</summary>
+    /// <summary>The member IDs, in the order in which the members were listed.</summary>
     public IReadOnlyList<int> MemberIds => _memberIds;
 
     public async Task<int> FindLeaderIndexAsync(CancellationToken stop)
@@ -65,14 +65,14 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
                 if (_memberIds.Distinct().Count() < _memberIds.Length)
                 {
                     throw new CommandException(
-                        "A member does not answer, or was named twice: each client must have a member of its own."
+                        "A member is unreachable or was named twice. List each running member once in --server."
                     );
                 }
 
-                // A cluster that was just formed, or is electing, has none for a moment.
+                // A cluster briefly has no leader after bootstrap and during an election.
                 if (FindLatestLeaderId(infos) is { } leader)
                 {
-                    // When it is not among the members listed, the first of them stands in for it.
+                    // If the leader is not among the listed members, use the first member instead.
                     return Math.Max(0, Array.IndexOf(_memberIds, leader));
                 }
 
@@ -91,9 +91,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         }
     }
 
-    /// <summary>
-    /// The member that leads in the newest term of these views: who has not heard of it may name an earlier leader.
-    /// </summary>
+    /// <summary>Returns the leader of the highest term. A member in an older term may report a former leader.</summary>
     public static int? FindLatestLeaderId(IEnumerable<ClusterInfo> infos) => infos.MaxBy(info => info.Term)?.LeaderId;
 
     public void RestartIdNumberingForNewRun()
@@ -131,13 +129,13 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         return new MemberResourceUsage(flushes, cpu, bytes);
     }
 
-    /// <summary>The type of the file system that a member says its data is on; null when it does not say.</summary>
+    /// <summary>Returns the file system type in a member's metrics, or null if it is missing.</summary>
     public static string? FindFileSystemType(IReadOnlyDictionary<string, double> metrics) =>
         metrics
             .Keys.FirstOrDefault(name => name.StartsWith(DiskInfoMetricPrefix, StringComparison.Ordinal))
             ?[DiskInfoMetricPrefix.Length..].Split('"')[0];
 
-    /// <summary>What a member counts: name (with labels) → value.</summary>
+    /// <summary>Returns the metrics of a member. Each key is a metric name with its labels.</summary>
     public static Dictionary<string, double> FetchMetrics(BenchMember member)
     {
         var metrics = new Dictionary<string, double>();
@@ -156,7 +154,7 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
         return metrics;
     }
 
-    /// <summary>Removes the sequences of all runs; when it cannot, one line says what is left.</summary>
+    /// <summary>Removes the sequences of all runs. After a failure, it prints which ones may remain.</summary>
     public async Task RemoveSequencesAsync()
     {
         using var timeout = new CancellationTokenSource(CleanupTimeout);
@@ -180,11 +178,11 @@ internal sealed class OrdoWorkload(IReadOnlyList<BenchMember> members, int idsPe
     public async ValueTask DisposeAsync() =>
         await Task.WhenAll(_clients.Select(client => client.DisposeAsync().AsTask()));
 
-    /// <summary>The first id of a block, which must be what was asked for.</summary>
+    /// <summary>Checks that a range has the requested number of consecutive IDs, and returns the first.</summary>
     public static long ValidateRangeAndGetFirstId(in IdRange ids, int count) =>
         ids is { Step: 1 } && ids.Count == count
             ? ids.First
-            : throw new CommandException($"{count} ids one after the other were asked for, and {ids} came.");
+            : throw new CommandException($"Requested {count} consecutive IDs, but received {ids}.");
 
     private static async ValueTask<long> ValidateRangeAndGetFirstIdAsync(ValueTask<IdRange> request, int count) =>
         ValidateRangeAndGetFirstId(await request, count);

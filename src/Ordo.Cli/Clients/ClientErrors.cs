@@ -16,7 +16,7 @@ internal static class ClientErrors
         var message = failure.Message.ReplaceLineEndings(" ");
         return failure switch
         {
-            OrdoOutcomeUnknownException => $"It is unknown whether this was done: {message}",
+            OrdoOutcomeUnknownException => $"The outcome is unknown: {message}",
             ArgumentException { ParamName: { } name } => message.Replace(
                 $" (Parameter '{name}')",
                 "",
@@ -29,9 +29,9 @@ internal static class ClientErrors
     /// <summary>Generates an idempotency key, so that the client can safely retry without a session.</summary>
     public static string NewIdempotencyKey() => $"cli-{Guid.NewGuid():N}";
 
-    /// <summary>Tells the user the generated key, with which repeating the command reveals the outcome.</summary>
+    /// <summary>Adds the generated key to the error. Repeating the command with that key reveals the outcome.</summary>
     public static CommandException WithGeneratedKey(OrdoOutcomeUnknownException failure, string key) =>
-        new($"{GetMessage(failure)} Its key is {key}.");
+        new($"{GetMessage(failure)} The idempotency key is {key}.");
 
     /// <param name="kind">"sequence" or "topic".</param>
     public static CommandException NotFound(string kind, string name) => new($"There is no {kind} '{name}'.");

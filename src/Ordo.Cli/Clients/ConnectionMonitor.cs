@@ -3,16 +3,14 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Clients;
 
-/// <summary>
-/// Which member the clients of this process talk to, as the library's meter tells with each connection it makes.
-/// </summary>
+/// <summary>Tracks which member this process is connected to, using the metrics of the client library.</summary>
 internal sealed class ConnectionMonitor : IDisposable
 {
     private readonly MeterListener _listener = new();
     private volatile string? _currentMemberAddress;
     private int _connectionCount;
 
-    /// <summary>Begins to listen: clients that are to be seen are made afterwards.</summary>
+    /// <summary>Starts listening. Create the monitor before the clients that it should observe.</summary>
     public ConnectionMonitor()
     {
         _listener.InstrumentPublished = static (instrument, listener) =>
@@ -26,7 +24,7 @@ internal sealed class ConnectionMonitor : IDisposable
         _listener.Start();
     }
 
-    /// <summary>The member of the newest connection, as host and port; null before the first.</summary>
+    /// <summary>The host and port of the latest connection, or null before the first one.</summary>
     public string? CurrentMemberAddress => _currentMemberAddress;
 
     /// <summary>How often a connection was made after the first one.</summary>

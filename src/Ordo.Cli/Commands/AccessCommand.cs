@@ -151,7 +151,7 @@ internal static partial class AccessCommand
             var user = parsed.GetRequiredValue(name);
             using var client = await servers.ConnectAsync(parsed);
             await client.Admin.RevokeAsync(user);
-            Console.Out.WriteLine($"{user} has no rights any more");
+            Console.Out.WriteLine($"removed user {user}");
         });
         return command;
     }

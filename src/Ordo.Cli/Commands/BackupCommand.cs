@@ -67,7 +67,7 @@ internal static class BackupCommand
                 if (!isDirectory && (interval ?? keepCount) is not null)
                 {
                     throw new CommandException(
-                        $"--every and --keep want a directory, such as '{(destination == StandardOutputArgument ? "backups" : destination)}/'.",
+                        $"--every and --keep require a directory, such as '{(destination == StandardOutputArgument ? "backups" : destination)}/'.",
                         CommandException.UsageExitCode
                     );
                 }
@@ -171,7 +171,7 @@ internal static class BackupCommand
         }
         catch (OrdoException failure)
         {
-            throw new CommandException($"No member gave a backup. {ClientErrors.GetMessage(failure)}");
+            throw new CommandException($"The backup could not be downloaded. {ClientErrors.GetMessage(failure)}");
         }
     }
 
@@ -196,7 +196,8 @@ internal static class BackupCommand
     )
     {
         var partial = file + ".partial";
-        OwnerOnlyFiles.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
+        var directory = Path.GetDirectoryName(Path.GetFullPath(file))!;
+        OwnerOnlyFiles.CreateDirectory(directory);
         await using var output = OwnerOnlyFiles.CreateFile(partial, overwrite: true);
         try
         {
@@ -204,6 +205,8 @@ internal static class BackupCommand
             BackupFile.VerifyAndReadClusterId(output);
             output.Flush(flushToDisk: true);
             File.Move(partial, file, overwrite: true);
+            // The rename must be durable before older backups are removed.
+            new PosixDisk(directory).FlushDirectory();
             Console.Out.WriteLine($"wrote {file}, {output.Length} bytes");
         }
         catch

@@ -8,7 +8,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo bench</c>: how many ids a second, and how long one takes.</summary>
+/// <summary><c>ordo bench</c>: measures the throughput and latency of IDs.</summary>
 internal static class BenchCommand
 {
     private const int MaxCallers = 65_536;
@@ -16,12 +16,10 @@ internal static class BenchCommand
     private static readonly int[] DefaultCallerCounts = [1, 64, 256];
 
     public static CliCommand Create() =>
-        new("bench", "Measures on this machine.", "ordo bench next") { CreateNextIdBenchmarkCommand() };
+        new("bench", "Runs benchmarks on this machine.", "ordo bench next") { CreateNextIdBenchmarkCommand() };
 
-    /// <summary>
-    /// Gives a verb the options of all that measure under load, and what it does until a signal stops it.
-    /// </summary>
-    /// <param name="run">Measures; the flag says whether JSON is wanted.</param>
+    /// <summary>Adds the options that all load benchmarks share, and an action that a signal can interrupt.</summary>
+    /// <param name="run">Runs the benchmark. The Boolean argument is true for JSON output.</param>
     public static CliCommand AddBenchmarkOptionsAndAction(
         CliCommand command,
         int defaultRounds,
@@ -31,25 +29,20 @@ internal static class BenchCommand
         var callers = new Option<IReadOnlyList<int>?>("--callers")
         {
             Description =
-                "How many callers ask at the same time; each number is a run of its own. 1,64,256 when it is not given. "
+                "The number of concurrent callers. Each value is a separate run. Default: 1,64,256. "
                 + $"[1 to {MaxCallers}]",
             HelpName = "N,…",
             CustomParser = ParseCallerCounts,
         };
-        var seconds = CliOptions.SecondsOption(
-            "--seconds",
-            "How long each run is measured; 5 when it is not given.",
-            0.1,
-            600
-        );
+        var seconds = CliOptions.SecondsOption("--seconds", "How long each run is measured. Default: 5.", 0.1, 600);
         var warmUp = CliOptions.SecondsOption(
             "--warm-up",
-            "How long each run goes on before that; 2 when it is not given.",
+            "How long each run warms up before it is measured. Default: 2.",
             0,
             600
         );
         var roundsDescription =
-            $"How often each run is repeated; the fastest counts. {defaultRounds} when it is not given.";
+            $"How often each run is repeated. The fastest round is reported. Default: {defaultRounds}.";
         var rounds = CliOptions.IntegerOption("--rounds", roundsDescription, 1, 100);
         var (data, json) = (CreateDataDirectoryOption(), CliOptions.JsonOption());
         foreach (var option in new Option[] { callers, seconds, warmUp, rounds, data, json })
@@ -74,7 +67,7 @@ internal static class BenchCommand
     public static Option<long?> CreateMemberCountOption() =>
         CliOptions.IntegerOption(
             "--members",
-            "How many members its cluster gets; 3 when it is not given.",
+            "The number of members in the temporary cluster. Default: 3.",
             1,
             MaxMembers
         );
@@ -82,11 +75,11 @@ internal static class BenchCommand
     public static Option<string> CreateDataDirectoryOption() =>
         new("--data")
         {
-            Description = "Where the data goes while it runs: a real disk. /var/tmp when it is not given.",
+            Description = "The directory for temporary data, which must be on a disk. Default: /var/tmp.",
             HelpName = "DIR",
         };
 
-    /// <summary>Runs until the end, or until a signal, which is a failure.</summary>
+    /// <summary>Runs a benchmark. An interruption by a signal fails the command.</summary>
     public static async Task RunUntilDoneOrInterruptedAsync(Func<CancellationToken, Task> run)
     {
         using var stop = new ShutdownSignals();
@@ -96,7 +89,7 @@ internal static class BenchCommand
         }
         catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
-            throw new CommandException("Stopped before the end: nothing is left of what was started.");
+            throw new CommandException("The benchmark was interrupted. Its processes and data were removed.");
         }
     }
 
@@ -105,17 +98,16 @@ internal static class BenchCommand
         var members = CreateMemberCountOption();
         var count = CliOptions.IntegerOption(
             "--count",
-            "How many ids each request asks for; 1 when it is not given.",
+            "The number of IDs per request. Default: 1.",
             1,
             SequenceRules.MaxIdsPerCommand
         );
         var servers = new ServerOption();
-        servers.Description =
-            "Measure the cluster with these API ports, and start none: host:port[,host:port or port].";
+        servers.Description = "Measure an existing cluster at these API addresses: host:port[,host:port or port].";
         var command = new CliCommand(
             "next",
-            "Measures ids a second and their latency, each id its own request and command, "
-                + "with member processes and callers on this machine. It checks that no id is lost or doubled.",
+            "Measures the throughput and latency of IDs, and checks that none is lost or duplicated. "
+                + "By default, it starts a temporary cluster on this machine and requests one ID at a time.",
             "ordo bench next",
             "ordo bench next --callers 1,64,256 --seconds 5",
             "ordo bench next --callers 64 --server 127.0.0.1:7410,7420,7430 --json"
@@ -132,7 +124,7 @@ internal static class BenchCommand
                 && (result.GetResult(members) is not null || result.GetResult("--data") is not null)
             )
             {
-                result.AddError("--members and --data are for a cluster of its own: leave them out, or --server");
+                result.AddError("--members and --data cannot be combined with --server");
             }
         });
         return AddBenchmarkOptionsAndAction(command, defaultRounds: 1, async (parsed, options, json, stop) =>

@@ -15,16 +15,15 @@ using Ordo.Shared;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo lab</c>: hands out the page in which a cluster runs to be looked at and broken.</summary>
+/// <summary><c>ordo lab</c>: serves a web page that simulates a cluster and lets the user inject faults.</summary>
 internal static class BrowserLabCommand
 {
     private const int DefaultPort = 7480;
 
-    /// <summary>
-    /// The page asks no other host for anything, and runs no other script than its own and the members' WebAssembly.
-    /// </summary>
+    /// <summary>Restricts the page to its own origin, its own scripts and WebAssembly.</summary>
     private const string ContentSecurityPolicy =
-        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' blob: data:; "
+        "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; worker-src 'self'; connect-src 'self'; "
+        + "style-src 'self'; img-src 'self' blob: data:; "
         + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     public static CliCommand Create()
@@ -33,18 +32,19 @@ internal static class BrowserLabCommand
         {
             Arity = ArgumentArity.ZeroOrOne,
             Description =
-                "Where lab.zip of the release was unpacked. Not needed beside the sources: the page is built from them.",
+                "The folder with the unpacked lab.zip of a release. In a source checkout, omit it to build the page.",
             HelpName = "FOLDER",
         };
         var port = CliOptions.IntegerOption(
             "--port",
-            $"The port of the page on this machine; {DefaultPort} when it is not given.",
+            $"The local port to listen on. Default: {DefaultPort}.",
             1,
             HostAndPort.MaxPort
         );
         var command = new CliCommand(
             "lab",
-            "Serves a page in which a whole cluster runs in your browser: look at its messages, kill members, cut lines, go back in time.",
+            "Serves a page that simulates a cluster in your browser. You can inspect messages, kill members, "
+                + "partition the network and rewind time.",
             "ordo lab",
             "ordo lab --port 8080",
             "ordo lab ~/Downloads/lab"
@@ -97,7 +97,7 @@ internal static class BrowserLabCommand
         }
         catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
-            // Asked to end.
+            // A signal is the normal way to stop this command.
         }
 
         return 0;
@@ -125,7 +125,7 @@ internal static class BrowserLabCommand
 
     private static void SetResponseHeaders(IHeaderDictionary headers)
     {
-        headers.CacheControl = "no-cache"; // Another build has files of the same names.
+        headers.CacheControl = "no-cache"; // File names do not change between builds.
         headers.ContentSecurityPolicy = ContentSecurityPolicy;
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";

@@ -6,47 +6,45 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>
-/// <c>ordo certs dev</c>: an authority of one's own and certificates of it, to try TLS or for a closed network.
-/// </summary>
+/// <summary><c>ordo certs dev</c>: creates a CA and certificates, for trying TLS or for a private network.</summary>
 internal static class CertsCommand
 {
     private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
     private const string ClientAuthOid = "1.3.6.1.5.5.7.3.2";
     private const int CaValidityDays = 3650;
-    private const int CertificateValidityDays = 397; // What browsers take at most.
+    private const int CertificateValidityDays = 397; // The maximum that browsers accept.
 
     public static CliCommand Create() =>
-        new("certs", "Makes certificates for TLS.", "ordo certs dev --host 10.0.0.1") { CreateDevCertificateCommand() };
+        new("certs", "Creates TLS certificates.", "ordo certs dev --host 10.0.0.1") { CreateDevCertificateCommand() };
 
     private static CliCommand CreateDevCertificateCommand()
     {
         var directory = new Option<string>("--out")
         {
-            Description = "Where the files go. An authority that is there goes on.",
+            Description = "The output directory. If it contains a CA, that CA is reused.",
             HelpName = "DIR",
             DefaultValueFactory = _ => "./ordo-certs",
         };
         var hosts = new Option<string[]>("--host")
         {
-            Description = "A name or an address of the member, besides localhost; may be given several times.",
+            Description = "A host name or IP address of the member, in addition to localhost. Can be repeated.",
             HelpName = "NAME",
             AllowMultipleArgumentsPerToken = true,
         };
         var name = new Option<string>("--name")
         {
-            Description = "What the files of a member's certificate are called.",
+            Description = "The base name of the member's certificate and key files.",
             HelpName = "NAME",
             DefaultValueFactory = _ => "member",
         };
         var user = new Option<string?>("--user")
         {
-            Description = "A certificate for this user of the cluster instead, with which nobody can pose as a member.",
+            Description = "Create a client certificate for this user instead. It cannot authenticate a member.",
             HelpName = "USER",
         };
         var command = new CliCommand(
             "dev",
-            "Makes a local authority, and a certificate of it that members and clients can show.",
+            "Creates a local CA, and issues a certificate for a member or a user.",
             "ordo certs dev --host ordo1.example --host 10.0.0.1",
             "ordo certs dev --user shop"
         )
@@ -69,7 +67,7 @@ internal static class CertsCommand
             )
             {
                 throw new CommandException(
-                    $"The name must be letters, digits, '.', '_' and '-', and not 'ca', which another file is called; it is '{subjectName}'.",
+                    $"Invalid name '{subjectName}'. Use letters, digits, '.', '_' and '-'. The name 'ca' is reserved.",
                     CommandException.UsageExitCode
                 );
             }
@@ -100,18 +98,18 @@ internal static class CertsCommand
                 when (failure is IOException or UnauthorizedAccessException or CryptographicException)
             {
                 throw new CommandException(
-                    $"No certificate was made: {failure.Message.ReplaceLineEndings(" ").TrimEnd('.')}."
+                    $"No certificate was created: {failure.Message.ReplaceLineEndings(" ").TrimEnd('.')}."
                 );
             }
 
             var certificate = Path.Combine(outputDirectory, subjectName);
             Console.Out.WriteLine(
-                $"made {certificate}.pem and {certificate}.key, of the authority in {outputDirectory}"
+                $"created {certificate}.pem and {certificate}.key, signed by the CA in {outputDirectory}"
             );
             if (parsed.GetValue(user) is not null)
             {
                 Console.Out.WriteLine(
-                    $"for the verbs: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}"
+                    $"for the CLI: export ORDO_CERTIFICATE={certificate}.pem ORDO_CERTIFICATE_KEY={certificate}.key SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}"
                 );
                 return;
             }
@@ -120,7 +118,7 @@ internal static class CertsCommand
             Console.Out.WriteLine(
                 $$"""  "tls": { "certificate": "{{certificate}}.pem", "key": "{{certificate}}.key", "ca": "{{Path.Combine(outputDirectory, "ca.pem")}}" }"""
             );
-            Console.Out.WriteLine($"for the verbs: export SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}");
+            Console.Out.WriteLine($"for the CLI: export SSL_CERT_FILE={Path.Combine(outputDirectory, "ca.pem")}");
         });
         return command;
     }
@@ -137,8 +135,18 @@ internal static class CertsCommand
             return X509Certificate2.CreateFromPemFile(certificate, key);
         }
 
+        // Operators keep the CA key elsewhere. A new CA would replace the certificate that the members trust.
+        if (File.Exists(certificate) || File.Exists(key))
+        {
+            var missing = File.Exists(key) ? certificate : key;
+            throw new CommandException(
+                $"The existing CA cannot be used, because '{missing}' is missing. "
+                    + "Restore that file, or create a new CA in another directory with --out."
+            );
+        }
+
         using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Ordo development authority", keyPair, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest("CN=Ordo development CA", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(
             new X509BasicConstraintsExtension(
                 certificateAuthority: true,
@@ -160,7 +168,7 @@ internal static class CertsCommand
         return ca;
     }
 
-    /// <param name="hosts">Of a member; none for a user.</param>
+    /// <param name="hosts">The names and addresses of a member. The list is empty for a user.</param>
     private static void IssueAndSaveCertificate(
         X509Certificate2 ca,
         string directory,
@@ -242,7 +250,7 @@ internal static class CertsCommand
         return next;
     }
 
-    /// <summary>Writes a file whole; a member that reads it again never sees half of it.</summary>
+    /// <summary>Replaces a file atomically, so that a member that reloads it never reads a partial file.</summary>
     private static void WritePemFile(string path, string pem, bool isSecret)
     {
         var tempPath = path + ".new";

@@ -168,7 +168,7 @@ internal static partial class ClusterCommand
             var target = (int)parsed.GetValue(member);
             using var client = await servers.ConnectAsync(parsed);
             var leader = await client.Admin.TransferLeaderAsync(target == 0 ? null : target);
-            Console.Out.WriteLine($"member {leader} leads");
+            Console.Out.WriteLine($"member {leader} is the leader");
         });
         return command;
     }

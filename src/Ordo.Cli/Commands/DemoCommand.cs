@@ -5,27 +5,23 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo demo</c>: a leader is killed before the eyes of whoever looks, and no id is lost.</summary>
+/// <summary><c>ordo demo</c>: kills the leader of a temporary cluster, and shows that no ID is lost.</summary>
 internal static class DemoCommand
 {
     public static CliCommand Create()
     {
-        var kills = CliOptions.IntegerOption(
-            "--kills",
-            "How often the leader is killed; 3 when it is not given.",
-            0,
-            1000
-        );
+        var kills = CliOptions.IntegerOption("--kills", "How many times the leader is killed. Default: 3.", 0, 1000);
         var seconds = CliOptions.SecondsOption(
             "--seconds",
-            "How long ids run before each kill and after the last; 3 when it is not given.",
+            "How long IDs are requested before each kill and after the last one. Default: 3.",
             0.1,
             600
         );
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "demo",
-            "Shows what happens when a leader dies: a cluster of three processes in a temporary directory gives ids, its leader is killed, the gap is measured, the member comes back.",
+            "Demonstrates failover. It requests IDs from a temporary cluster of three processes, kills the leader, "
+                + "measures the downtime and restarts the member.",
             "ordo demo",
             "ordo demo --kills 1 --seconds 1",
             "ordo demo --kills 20 --json"
@@ -61,24 +57,24 @@ internal static class DemoCommand
         }
         catch (OperationCanceledException) when (stop.ShutdownToken.IsCancellationRequested)
         {
-            throw new CommandException("Stopped before the members ran: nothing is left of what was started.");
+            throw new CommandException("The demo was interrupted during startup. Its processes and data were removed.");
         }
 
         Console.Out.WriteLine(json ? FormatJson(result) : FormatText(result));
         return result.IdViolation is null
             ? 0
-            : throw new CommandException($"An id was lost or doubled: {result.IdViolation}.");
+            : throw new CommandException($"An ID was lost or duplicated: {result.IdViolation}.");
     }
 
     private static string FormatText(DemoResult result)
     {
         var failoverSummary =
             result.Failovers.Count == 0
-                ? "nobody was killed"
-                : $"gaps of {string.Join(", ", result.Failovers.Select(kill => $"{kill.LongestGapBetweenIds.TotalMilliseconds:F0}"))} ms, longest wait of a caller {result.Failovers.Max(kill => kill.LongestCallerWait).TotalMilliseconds:F0} ms";
+                ? "no member was killed"
+                : $"downtime {string.Join(", ", result.Failovers.Select(kill => $"{kill.LongestGapBetweenIds.TotalMilliseconds:F0}"))} ms, max latency {result.Failovers.Max(kill => kill.LongestCallerWait).TotalMilliseconds:F0} ms";
         return result.IdViolation is null
-            ? $"{result.IdCount} ids given, none lost, none doubled; {failoverSummary}"
-            : $"{result.IdCount} ids given; {failoverSummary}";
+            ? $"{result.IdCount} IDs issued, none lost, none duplicated; {failoverSummary}"
+            : $"{result.IdCount} IDs issued; {failoverSummary}";
     }
 
     private static string FormatJson(DemoResult result) =>

@@ -5,7 +5,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>How long something is kept, as people write and read it.</summary>
+/// <summary>
+/// Parses and formats durations such as <c>7d</c>. An option yields milliseconds, or null if omitted.
+/// </summary>
 internal static class DurationOption
 {
     private static readonly (char Suffix, string Name, long Ms)[] Units =
@@ -18,17 +20,16 @@ internal static class DurationOption
 
     private const long MaxAllowedMessageAgeMs = 36_500 * 86_400_000L; // A hundred years.
 
-    /// <summary><c>--key-retention</c>, in milliseconds; null when it is not given.</summary>
     public static Option<long?> ForIdempotencyKeyRetention(string description) =>
         Create("--key-retention", description, "1 second to 30 days", ms =>
             IdempotencyKeyRules.ValidateRetention(ms) is null
         );
 
-    /// <summary><c>--max-age</c> of messages, in milliseconds; null when it is not given.</summary>
     public static Option<long?> ForMaxMessageAge(string description) =>
-        Create("--max-age", description, "1 second to 36500 days, or 0 for ever", ms => ms <= MaxAllowedMessageAgeMs);
+        Create("--max-age", description, "1 second to 36500 days, or 0 for no limit", ms =>
+            ms <= MaxAllowedMessageAgeMs
+        );
 
-    /// <summary><c>--every</c>, in milliseconds; null when it is not given.</summary>
     public static Option<long?> ForBackupInterval(string description) =>
         Create("--every", description, "1 second to 30 days", ms => ms is >= 1000 and <= 30 * 86_400_000L);
 
@@ -48,7 +49,7 @@ internal static class DurationOption
             CustomParser = result => Parse(result, name, allowedRange, isAllowed),
         };
 
-    /// <summary>Such as <c>7 days</c> or <c>36 hours</c>: in the largest unit that needs no fraction.</summary>
+    /// <summary>Formats a duration in the largest unit that needs no fraction, such as <c>36 hours</c>.</summary>
     public static string Format(long milliseconds)
     {
         var (_, unitName, ms) = Array.Find(Units, unit => milliseconds % unit.Ms == 0) is { Ms: > 0 } unit

@@ -85,7 +85,7 @@ internal static class MembershipCommands
     {
         await client.Admin.RemoveMemberAsync(id);
         Console.Out.WriteLine(
-            $"member {id} was removed; its data stays where it is, and is of no use to the cluster any more"
+            $"member {id} was removed. Its data directory was kept, but the cluster no longer needs it."
         );
     }
 
@@ -113,9 +113,7 @@ internal static class MembershipCommands
             switch (member.Role)
             {
                 case "awaited" when Stopwatch.GetElapsedTime(startedAt) > MaxWaitForMemberToConnect:
-                    Console.Out.WriteLine(
-                        $"member {id} is awaited: start it with an empty directory, and it joins by itself"
-                    );
+                    Console.Out.WriteLine($"member {id} can now rejoin. Start it with an empty data directory.");
                     return;
                 case "learner":
                     Console.Out.WriteLine($"member {id} is a learner");
@@ -126,7 +124,7 @@ internal static class MembershipCommands
                             + "It continues by itself once it is reachable."
                     );
                 case not ("awaited" or "joining" or "unreachable"):
-                    Console.Out.WriteLine($"member {id} votes");
+                    Console.Out.WriteLine($"member {id} is a voter");
                     return;
             }
 
@@ -139,7 +137,7 @@ internal static class MembershipCommands
             {
                 lastReportedAt = Stopwatch.GetTimestamp();
                 var lag = cluster.Members.Max(other => other.AppliedIndex) - member.AppliedIndex;
-                StandardError.WriteLine($"member {id} is {member.Role}: {lag} entries to go");
+                StandardError.WriteLine($"member {id} is {member.Role}: {lag} entries behind");
             }
 
             await Task.Delay(PollInterval);

@@ -15,14 +15,14 @@ internal static class NameArgument
 
     public static Argument<string> ForConsumer(string description) => Create("consumer", "consumer", description);
 
-    /// <summary>What is wrong with the name of a sequence, in one line; null when it can be asked for.</summary>
+    /// <summary>Returns an error message, or null if the name is valid.</summary>
     public static string? ValidateSequenceName(string? name) => Validate(name, "sequence");
 
     public static string? ValidateConsumerName(string? name) => Validate(name, "consumer");
 
     private static string? Validate(string? name, string kind) =>
-        name is "." or ".." // Clients and servers take them out of every URL.
-            ? $"The {kind} '{name}' cannot be asked for: that name cannot stand in a URL"
+        name is "." or ".." // URL normalization removes these path segments.
+            ? $"Invalid {kind} name '{name}'. This name cannot be used in a URL"
             : ResourceNameRules.Validate(name, kind);
 
     private static Argument<string> Create(string argumentName, string kind, string description) =>

@@ -75,15 +75,15 @@ internal static class NextIdsCliCommand
         {
             if (result.GetValue(watch) && result.GetResult(date) is not null)
             {
-                result.AddError("--date is for single numbers: leave it out, or --watch");
+                result.AddError("--date cannot be combined with --watch");
             }
             else if (result.GetValue(watch) && result.GetResult(key) is not null)
             {
-                result.AddError("--key gives the same ids again and again: leave it out, or --watch");
+                result.AddError("--key cannot be combined with --watch");
             }
             else if (!result.GetValue(watch) && result.GetResult(interval) is not null)
             {
-                result.AddError("--interval is for --watch");
+                result.AddError("--interval requires --watch");
             }
         });
         command.SetAction(parsed =>

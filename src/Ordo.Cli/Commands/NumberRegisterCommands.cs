@@ -63,7 +63,7 @@ internal static partial class NumberRegisterCommands
                 && incompatible.Any(option => result.GetResult(option) is { Implicit: false })
             )
             {
-                result.AddError("--archive takes all numbers, or those of one --period, and nothing else");
+                result.AddError("--archive cannot be combined with --from, --to, --number, --csv or --json");
             }
             else if (result.GetValue(csv) && result.GetValue(json))
             {
@@ -334,7 +334,7 @@ internal static partial class NumberRegisterCommands
         }
 
         var archived =
-            result.Archived > 0 ? $"; {result.Archived} issued ones are archived, and were not compared" : "";
+            result.Archived > 0 ? $"; {result.Archived} issued numbers are archived and were not compared" : "";
         var older = result.OlderThanRegister > 0 ? $"; {result.OlderThanRegister} are older than the register" : "";
         var summary = result.Differences.Count switch
         {

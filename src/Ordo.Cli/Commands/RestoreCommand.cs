@@ -11,17 +11,18 @@ using Ordo.Storage;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// <c>ordo restore</c> and <c>ordo cluster recover</c>: a new cluster from a backup, or from what one member has left.
+/// <c>ordo restore</c> and <c>ordo cluster recover</c>: create a new cluster from a backup, or from the data of one
+/// surviving member.
 /// </summary>
 internal static class RestoreCommand
 {
     public static CliCommand Create()
     {
-        var file = new Argument<string>("file") { Description = "What 'ordo backup' has written.", HelpName = "FILE" };
+        var file = new Argument<string>("file") { Description = "A file written by 'ordo backup'.", HelpName = "FILE" };
         return AddRestoreOptionsAndAction(
             new CliCommand(
                 "restore",
-                "Makes a new cluster from a backup. Its sequences give no ids before you say from where on.",
+                "Creates a new cluster from a backup. Its sequences issue no IDs until you specify where to continue.",
                 "ordo restore ordo.backup --data ordo-restored",
                 "ordo restore ordo.backup --data ordo-restored --above invoices=1236 --advance 10000",
                 "ordo restore ordo.backup --data ordo-restored --drop-user former-admin",
@@ -36,19 +37,20 @@ internal static class RestoreCommand
         );
     }
 
-    /// <summary>For a cluster that has lost its majority for good.</summary>
+    /// <summary>Creates the command that recovers a cluster which has permanently lost its quorum.</summary>
     public static CliCommand CreateRecoverFromMemberCommand()
     {
         var directory = new Argument<string>("directory")
         {
             Description =
-                "The data of the member that is left, which is stopped. It stays, with a note that it was opened.",
+                "The data directory of the surviving member, which must be stopped. Its data is kept, but the "
+                + "directory records that it was opened.",
             HelpName = "DIR",
         };
         return AddRestoreOptionsAndAction(
             new CliCommand(
                 "recover",
-                "Makes a new cluster from the data of one member, when a majority is lost for good.",
+                "Creates a new cluster from the data of one member, after the quorum is permanently lost.",
                 "ordo cluster recover ordo-data/member-2 --data ordo-recovered"
             ),
             directory,
@@ -65,31 +67,32 @@ internal static class RestoreCommand
         var data = new Option<string>("--data")
         {
             Description =
-                "An empty directory: for the whole cluster, which 'ordo up' then runs, or with --config for "
-                + "its first member.",
+                "An empty directory for the new cluster, which 'ordo up' can then run. With --config, it is the "
+                + "data directory of the first member.",
             HelpName = "DIR",
             Required = true,
         };
         var members = CliOptions.IntegerOption(
             "--members",
-            "How many members the new cluster gets; 3 when it is not given.",
+            "The number of members in the new cluster. Default: 3.",
             1,
             9
         );
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "Member i listens from this port + 10·i on; 7400 when it is not given.",
+            "The ports of member i start at this port + 10·i. Default: 7400.",
             1,
             65_000
         );
         var config = new Option<string?>("--config")
         {
-            Description = "The ordo.json of members that 'ordo serve' runs on machines of their own.",
+            Description = "The ordo.json of a cluster whose members are started separately with 'ordo serve'.",
             HelpName = "FILE",
         };
         var member = CliOptions.IntegerOption(
             "--member",
-            "With --config: who begins; the first one when it is not given. The others start with empty directories.",
+            "With --config: the member that gets the data. The others start with empty directories. "
+                + "Default: the first member.",
             1,
             ClusterFile.MaxMembers
         );
@@ -110,8 +113,8 @@ internal static class RestoreCommand
             {
                 throw new CommandException(
                     path is null
-                        ? "--member goes with --config."
-                        : "--config says how many members there are, and their ports: leave --members and --base-port out.",
+                        ? "--member requires --config."
+                        : "--config defines the members and their ports. Omit --members and --base-port.",
                     CommandException.UsageExitCode
                 );
             }
@@ -179,7 +182,8 @@ internal static class RestoreCommand
             });
             var backupTime = DateTimeOffset.FromUnixTimeMilliseconds(state.ClusterTimeMs);
             Console.Out.WriteLine(
-                $"restored cluster {sourceClusterId} as of {backupTime:yyyy-MM-dd HH:mm:ss} UTC as the new cluster {configuration.ClusterId}"
+                $"restored cluster {sourceClusterId} as of {backupTime:yyyy-MM-dd HH:mm:ss} UTC as the new "
+                    + $"cluster {configuration.ClusterId}"
             );
             Console.Out.WriteLine($"run it: {target.StartInstructions}");
             foreach (var release in releases)
@@ -236,12 +240,12 @@ internal static class RestoreCommand
         }
     }
 
-    /// <summary>Where the new cluster begins.</summary>
+    /// <summary>The location and settings of the new cluster.</summary>
     /// <param name="DataDirectory">The target directory. It must be empty or contain an interrupted restore.</param>
-    /// <param name="FirstMemberDataDirectory">The directory of the member that begins.</param>
-    /// <param name="UsesPeerTls">Whether its members have certificates for each other.</param>
+    /// <param name="FirstMemberDataDirectory">The directory of the member that gets the restored state.</param>
+    /// <param name="UsesPeerTls">Whether the members authenticate each other with certificates.</param>
     /// <param name="LogBackend">The log backend of the new cluster, or null for the default.</param>
-    /// <param name="ConfigPathToWrite">The <c>ordo.json</c> that is to be written; null for one that is there.</param>
+    /// <param name="ConfigPathToWrite">The <c>ordo.json</c> to create, or null if an existing one is used.</param>
     private sealed record RestoreTarget(
         string DataDirectory,
         ClusterFile ClusterFile,

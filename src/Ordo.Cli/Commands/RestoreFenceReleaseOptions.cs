@@ -13,21 +13,21 @@ internal sealed class RestoreFenceReleaseOptions
     private readonly Option<string[]> _lastUsedNumbersOption = new("--above")
     {
         Description =
-            "The last id of a sequence that is in use: it goes on above it. With a format the last number as "
-            + "it is printed, one of each period. Or a file with such lines. Can be given again.",
+            "The last ID in use, above which the sequence continues. For a sequence with a format, specify the last "
+            + "formatted number of each period. A file can list one value per line. Can be repeated.",
         HelpName = "NAME=ID|FILE",
         AllowMultipleArgumentsPerToken = false,
     };
 
     private readonly Option<long?> _skipIdCountOption = CliOptions.IntegerOption(
         "--advance",
-        "All others that the backup knows leave out so many ids.",
+        "Skip this many IDs in all other sequences of the backup.",
         1,
         long.MaxValue
     );
     private readonly Option<bool> _assumeBackupCompleteOption = new("--assume-complete")
     {
-        Description = "Nothing was given since the backup: all others go on as it says.",
+        Description = "Assume that no IDs were issued after the backup. All other sequences continue from it.",
     };
 
     private readonly Option<bool> _allowNewNamesOption = new("--allow-new-names")
@@ -63,8 +63,8 @@ internal sealed class RestoreFenceReleaseOptions
         command.Add(_allowNewPeriodsOption);
     }
 
-    /// <summary>What is to be released, single sequences first; empty when nothing was said.</summary>
-    /// <exception cref="CommandException">Something of it makes no sense; the line says what.</exception>
+    /// <summary>Returns the requested releases, if any. Those for individual sequences come first.</summary>
+    /// <exception cref="CommandException">A value is invalid, or the options contradict each other.</exception>
     public IReadOnlyList<ReleaseFenceCommand> ParseReleaseCommands(ParseResult parsed)
     {
         var (advance, assumeComplete) = (
@@ -119,19 +119,20 @@ internal sealed class RestoreFenceReleaseOptions
             { LastUsedId: > 0 } when !exists =>
                 $"{release.SequenceName} stays removed; to use it again, create it and then state its last ID again",
             { LastUsedId: > 0 } when !existed =>
-                $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; its next ID is "
+                $"{release.SequenceName} did not exist and was created with start 1, step 1 and no format; "
+                    + "its next ID is "
                     + $"{release.LastUsedId + 1}. For other settings, run 'ordo seq rm {release.SequenceName}', create it with "
                     + "'ordo seq create', and then release it again.",
             { AllowNewNamesOrPeriods: true, SequenceName: "" } => "new sequence names are allowed",
             { AllowNewNamesOrPeriods: true } => $"new periods of {release.SequenceName} are allowed",
             { LastUsedNumbers.Count: > 0 } =>
-                $"{release.SequenceName} goes on above {string.Join(" and ", release.LastUsedNumbers)}; this does not release "
+                $"{release.SequenceName} continues above {string.Join(" and ", release.LastUsedNumbers)}; this does not release "
                     + "its other periods, including future ones (see --allow-new-periods)",
-            { SequenceName.Length: > 0 } => $"{release.SequenceName} goes on",
+            { SequenceName.Length: > 0 } => $"{release.SequenceName} is released",
             { SkipIdCount: > 0 } =>
-                "all sequences of the backup go on, except those with a format and those that were already "
+                "all sequences of the backup are released, except those with a format and those that were already "
                     + "fenced in the backup; this does not allow new names (see --allow-new-names)",
-            _ => "all sequences go on, except those that were already fenced in the backup",
+            _ => "all sequences are released, except those that were already fenced in the backup",
         };
 
     private static string EnsureValidName(string name) =>
@@ -163,8 +164,8 @@ internal sealed class RestoreFenceReleaseOptions
         }
     }
 
-    /// <summary>Digits alone are an id, and the cluster knows whether they are a printed number. With a format there
-    /// may be one of each period.</summary>
+    /// <summary>Creates the release for one sequence, from one ID or from one formatted number per period.</summary>
+    /// <remarks>A plain integer is sent as an ID. The cluster decides whether it is a formatted number.</remarks>
     private static ReleaseFenceCommand CreateReleaseFenceCommand(IGrouping<string, string> lastNumbers)
     {
         if (
@@ -194,7 +195,7 @@ internal sealed class RestoreFenceReleaseOptions
             && new ReleaseFenceCommand(parts[0]) { LastUsedNumbers = [parts[1]] }.Validate() is null
             ? (parts[0], parts[1])
             : throw new CommandException(
-                $"{source} must be NAME=ID, the name of a sequence and its last id or number in use, not '{line}'.",
+                $"{source} must be NAME=ID, the name of a sequence and its last ID or number in use, not '{line}'.",
                 CommandException.UsageExitCode
             );
     }

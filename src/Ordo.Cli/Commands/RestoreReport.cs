@@ -2,7 +2,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary>Tells the operator what a restore may have undone, and what is left to do.</summary>
+/// <summary>Reports what a restore may have undone, and what the operator still has to do.</summary>
 internal static class RestoreReport
 {
     private const int MaxRestoreFencesListed = 50;
@@ -34,7 +34,8 @@ internal static class RestoreReport
         if (newAdminToken is not null)
         {
             output.WriteLine(
-                $"All users were dropped. The token of the new user '{RestoreDropUserOptions.NewAdminName}' is shown only once:"
+                $"All users were dropped. The token of the new user '{RestoreDropUserOptions.NewAdminName}' "
+                    + "is shown only once:"
             );
             output.WriteLine($"  {newAdminToken}");
             output.WriteLine("Certificates from before this restore identify no user. Issue new ones.");

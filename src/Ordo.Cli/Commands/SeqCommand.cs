@@ -222,7 +222,7 @@ internal static partial class SeqCommand
         {
             if (result.GetResult(retention) is null == result.GetResult(format) is null)
             {
-                result.AddError("give --key-retention or --format, one of the two");
+                result.AddError("specify either --key-retention or --format");
             }
         });
         command.SetAction(async parsed =>
@@ -340,10 +340,10 @@ internal static partial class SeqCommand
         {
             { AlreadyExisted: true } => $"exists {sequence.Name}",
             { RemovedSequenceNextId: null } => $"created {sequence.Name}",
-            { Register: null } => $"created {sequence.Name}; the one that was removed would have gone on with "
+            { Register: null } => $"created {sequence.Name}; the removed sequence would have continued at "
                 + $"{sequence.RemovedSequenceNextId}",
-            _ => $"created {sequence.Name}; one of this name was removed, "
-                + "whose numbers come again unless --start leaves them out",
+            _ => $"created {sequence.Name}; a sequence with this name was removed, "
+                + "and its numbers are issued again unless --start skips them",
         };
 
     private static IEnumerable<string> Describe(SequenceInfo sequence)

@@ -15,14 +15,13 @@ internal static class ServeCommand
     {
         var config = new Option<string?>("--config")
         {
-            Description =
-                "The ordo.json of the cluster; the one in this directory, if there is one, when it is not given.",
+            Description = "The configuration file. Default: ordo.json in the current directory, if it exists.",
             HelpName = "FILE",
         };
-        var member = new Option<string?>("--member") { Description = "Which of its members this is.", HelpName = "N" };
+        var member = new Option<string?>("--member") { Description = "The ID of this member.", HelpName = "N" };
         var data = new Option<string?>("--data")
         {
-            Description = "This member's data, instead of the directory in the file.",
+            Description = "The data directory of this member. It overrides the configuration file.",
             HelpName = "DIR",
         };
         var bootstrap = new Option<bool>("--bootstrap")
@@ -31,21 +30,21 @@ internal static class ServeCommand
         };
         var insecure = new Option<bool>("--insecure")
         {
-            Description = "Let a new cluster listen to others without TLS and an admin.",
+            Description = "Allow a new cluster to accept remote connections without TLS and an admin.",
         };
         var backend = new Option<string?>("--backend")
         {
             Description = "The log backend: raft (the default) or etcd.",
             HelpName = "BACKEND",
         };
-        var etcd = new Option<string?>("--etcd") { Description = "The etcd that orders.", HelpName = "HOST:PORT,..." };
+        var etcd = new Option<string?>("--etcd") { Description = "The etcd endpoints.", HelpName = "HOST:PORT,..." };
         var print = new Option<bool>("--print-config")
         {
-            Description = "Print each effective value and its origin, and end.",
+            Description = "Print each effective setting and its source, and exit.",
         };
         var set = new Option<List<KeyValuePair<string, string?>>?>("--set")
         {
-            Description = "Any other key, for instance election:timeoutMinMs=500.",
+            Description = "Override any setting, for example election:timeoutMinMs=500.",
             HelpName = "KEY=VALUE",
             CustomParser = ParseKeyValuePairs,
         };
@@ -142,7 +141,8 @@ internal static class ServeCommand
                     isChild ? _ => { }
                     : json ? PrintListenAddressesAsJson
                     : PrintListenAddresses;
-                onListening += _ => new SystemdNotifier().Notify(ServiceState.Ready); // Says nothing where no systemd waits for it.
+                // The notification has no effect outside systemd.
+                onListening += _ => new SystemdNotifier().Notify(ServiceState.Ready);
                 return await ServerProcess.RunAsync(
                     options,
                     onListening,
@@ -161,7 +161,8 @@ internal static class ServeCommand
 
     private static void PrintListenAddresses(ListenAddresses listening) =>
         Console.Error.WriteLine(
-            $"ordo: member {listening.MemberId} listens at {listening.ApiAddress} (API) and {listening.PeerAddress} (other members)"
+            $"ordo: member {listening.MemberId} listens at {listening.ApiAddress} (API) and "
+                + $"{listening.PeerAddress} (other members)"
         );
 
     private static void PrintListenAddressesAsJson(ListenAddresses listening) =>

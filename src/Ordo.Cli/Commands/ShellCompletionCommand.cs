@@ -3,15 +3,16 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo completion</c>: what a shell needs to complete this program's verbs and options.</summary>
+/// <summary><c>ordo completion</c>: prints a shell script that completes commands and options.</summary>
 /// <remarks>
-/// The scripts ask the program itself, by the directive <c>[suggest]</c> of System.CommandLine, and so never grow old.
+/// The scripts query the program with the <c>[suggest]</c> directive of System.CommandLine, so they never become
+/// outdated.
 /// </remarks>
 internal static class ShellCompletionCommand
 {
     private static readonly string[] Shells = ["bash", "zsh", "pwsh"];
 
-    /// <summary>Words before options, and options when no word fits; what only Windows types is left out.</summary>
+    /// <summary>Offers subcommands and values if there are any, and otherwise options. It omits help aliases.</summary>
     private const string BashScript = """
         # Completes ordo in bash:  source <(ordo completion bash)
         _ordo() {
@@ -23,7 +24,7 @@ internal static class ShellCompletionCommand
         complete -o default -F _ordo ordo
         """;
 
-    /// <summary>The same; zsh loads its completion only when a line of its configuration asks for it.</summary>
+    /// <summary>Behaves like the bash script. It also loads the completion system, which is off by default.</summary>
     private const string ZshScript = """
         # Completes ordo in zsh:  source <(ordo completion zsh)
         (( $+functions[compdef] )) || { autoload -Uz compinit && compinit; }
@@ -37,7 +38,8 @@ internal static class ShellCompletionCommand
         """;
 
     /// <summary>
-    /// The position counts from the first thing typed, which may be another command. No test tries this script.
+    /// PowerShell counts the cursor position from the start of the line, which may contain other commands. No test
+    /// covers this script.
     /// </summary>
     private const string PowerShellScript = """
         # Completes ordo in PowerShell:  ordo completion pwsh | Out-String | Invoke-Expression
@@ -64,7 +66,7 @@ internal static class ShellCompletionCommand
         shell.CompletionSources.Add(Shells);
         var command = new CliCommand(
             "completion",
-            "Prints a script that completes verbs and options of ordo in a shell.",
+            "Prints a shell script that completes the commands and options of ordo.",
             "source <(ordo completion bash)",
             "source <(ordo completion zsh)",
             "ordo completion pwsh | Out-String | Invoke-Expression"

@@ -14,8 +14,8 @@ internal static partial class TopicCommand
         new(
             "topic",
             "Publishes and reads messages, and manages topics.",
-            "ordo topic publish news \"The shop is open\"",
-            "ordo topic read news --follow",
+            "ordo topic publish events \"The shop is open\"",
+            "ordo topic read events --follow",
             "ordo topic ls"
         )
         {
@@ -70,8 +70,8 @@ internal static partial class TopicCommand
         var command = new CliCommand(
             "create",
             "Creates a topic. It also succeeds if the topic exists with the same retention.",
-            "ordo topic create news --max-age 7d",
-            "ordo topic create news --max-messages 100000 --max-bytes 10000000"
+            "ordo topic create events --max-age 7d",
+            "ordo topic create events --max-messages 100000 --max-bytes 10000000"
         )
         {
             name,
@@ -111,8 +111,8 @@ internal static partial class TopicCommand
         var command = new CliCommand(
             "set",
             "Changes the specified retention limits of a topic. Its oldest messages may be trimmed at once.",
-            "ordo topic set news --max-age 2h",
-            "ordo topic set news --max-messages 0"
+            "ordo topic set events --max-age 2h",
+            "ordo topic set events --max-messages 0"
         )
         {
             name,
@@ -142,7 +142,7 @@ internal static partial class TopicCommand
         var command = new CliCommand(
             "show",
             "Shows a topic, its retention limits and its consumers.",
-            "ordo topic show news"
+            "ordo topic show events"
         )
         {
             name,
@@ -171,8 +171,8 @@ internal static partial class TopicCommand
         var command = new CliCommand(
             "move",
             "Moves a consumer forward or backward.",
-            "ordo topic move news mailer 17",
-            "ordo topic move news mailer 0"
+            "ordo topic move events mailer 17",
+            "ordo topic move events mailer 0"
         )
         {
             name,
@@ -189,7 +189,7 @@ internal static partial class TopicCommand
             await client
                 .GetTopic(parsed.GetRequiredValue(name))
                 .SetConsumerOffsetAsync(consumerName, next, allowRewind: next > 0);
-            var summary = next == 0 ? $"forgot {consumerName}" : $"{consumerName} goes on with {next}";
+            var summary = next == 0 ? $"removed consumer {consumerName}" : $"{consumerName} continues at offset {next}";
             Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : summary);
         });
         return command;
@@ -203,8 +203,8 @@ internal static partial class TopicCommand
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "skip",
-            "Tells replicas to skip a message that they cannot apply. Other readers still receive it.",
-            "ordo topic skip news 17"
+            "Makes replicas skip a message that they cannot apply. Other readers still receive it.",
+            "ordo topic skip events 17"
         )
         {
             name,
@@ -217,7 +217,7 @@ internal static partial class TopicCommand
             var skipped = parsed.GetValue(offset);
             using var client = await servers.ConnectAsync(parsed);
             await client.GetTopic(parsed.GetRequiredValue(name)).SkipAsync(skipped);
-            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"replicas leave out {skipped}");
+            Console.Out.WriteLine(parsed.GetValue(json) ? JsonOutput.Empty : $"replicas skip offset {skipped}");
         });
         return command;
     }
@@ -266,7 +266,7 @@ internal static partial class TopicCommand
             "its messages",
             CreateNameArgument(),
             "Removes a topic with its messages and consumers. Replicas of the topic restart with an empty state.",
-            "ordo topic rm news",
+            "ordo topic rm events",
             (client, name) => client.GetTopic(name).RemoveAsync()
         );
 
@@ -292,12 +292,12 @@ internal static partial class TopicCommand
         output.WriteLine($"max age: {maxAge}");
         if (retention.RequireCheckpoint)
         {
-            output.WriteLine("only covered: no message goes before a checkpoint stands for it");
+            output.WriteLine("require checkpoint: yes");
         }
 
         foreach (var (consumer, next) in SortConsumers(topic))
         {
-            output.WriteLine($"reader {consumer}: goes on with {next}");
+            output.WriteLine($"consumer {consumer}: next offset {next}");
         }
     }
 

@@ -48,10 +48,10 @@ internal static class TopicPublishCommand
             "publish",
             "Publishes a message, or one for each line of standard input, and prints the offsets. "
                 + "If a response is lost, the retry does not publish a duplicate.",
-            "ordo topic publish news \"The shop is open\"",
-            "ordo topic publish news --type application/json < events.jsonl",
-            "ordo topic publish news \"Order 4711 is paid\" --key paid-4711",
-            "ordo topic publish news \"The third message\" --expect-offset 3"
+            "ordo topic publish events \"The shop is open\"",
+            "ordo topic publish events --type application/json < events.jsonl",
+            "ordo topic publish events \"Order 4711 is paid\" --key paid-4711",
+            "ordo topic publish events \"The third message\" --expect-offset 3"
         )
         {
             name,
@@ -143,7 +143,7 @@ internal static class TopicPublishCommand
             return lines;
         }
 
-        /// <summary>Prints the offsets. Publishing continues even if nobody reads them.</summary>
+        /// <summary>Prints the offsets. Publishing continues even if standard output is closed.</summary>
         private void PrintOffsets(TextWriter output, IdRange offsets)
         {
             if (_isOutputClosed)

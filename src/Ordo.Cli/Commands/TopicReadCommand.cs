@@ -58,9 +58,9 @@ internal static partial class TopicReadCommand
             "read",
             "Prints one line per message: its offset, a tab and its text. Binary data is printed in base64. "
                 + "With --json, each line is an object with either 'data' or 'base64'.",
-            "ordo topic read news",
-            "ordo topic read news --from 17 --follow",
-            "ordo topic read news --consumer mailer --json"
+            "ordo topic read events",
+            "ordo topic read events --from 17 --follow",
+            "ordo topic read events --consumer mailer --json"
         )
         {
             name,

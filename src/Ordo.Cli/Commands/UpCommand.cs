@@ -8,34 +8,34 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Commands;
 
-/// <summary><c>ordo up</c>: a whole cluster on this machine, until it is asked to stop.</summary>
+/// <summary><c>ordo up</c>: runs a whole cluster on this machine until it receives a signal.</summary>
 internal static class UpCommand
 {
-    private const int MaxMembers = 9; // Their ports are ten apart, and a local cluster of more shows nothing new.
+    private const int MaxMembers = 9; // Each member gets ten ports, so a cluster fits in a range of 100.
 
     public static CliCommand Create()
     {
         var members = CliOptions.IntegerOption(
             "--members",
-            "How many members a new cluster gets; 3 when it is not given.",
+            "The number of members in a new cluster. Default: 3.",
             1,
             MaxMembers
         );
         var voters = CliOptions.IntegerOption(
             "--voters",
-            "How many of them vote; the others are learners, which have everything and slow nobody down.",
+            "The number of voters. The other members are learners, which replicate the log but do not delay commits.",
             1,
             MaxMembers
         );
         var data = new Option<string>("--data")
         {
-            Description = "Where the data is; what is there goes on where it was.",
+            Description = "The data directory. If it contains a cluster, that cluster is restarted.",
             HelpName = "DIR",
             DefaultValueFactory = _ => "./ordo-data",
         };
         var basePort = CliOptions.IntegerOption(
             "--base-port",
-            "Member i listens from this port + 10·i on; 7400 when it is not given.",
+            "The ports of member i start at this port + 10·i. Default: 7400.",
             1,
             65_000
         );
@@ -46,7 +46,7 @@ internal static class UpCommand
         };
         var etcd = new Option<string?>("--etcd")
         {
-            Description = "The etcd that orders in a new cluster.",
+            Description = "The etcd endpoints of a new cluster.",
             HelpName = "HOST:PORT,...",
         };
         var etcdPrefix = new Option<string?>("--etcd-prefix")
@@ -56,7 +56,7 @@ internal static class UpCommand
         };
         backend.AcceptOnlyFromAmong("raft", "etcd");
         var processes = new Option<bool>("--processes") { Description = "Run each member in a process of its own." };
-        var restart = new Option<bool>("--restart") { Description = "Start a member again when it ends by itself." };
+        var restart = new Option<bool>("--restart") { Description = "Restart a member automatically if it exits." };
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "up",
@@ -84,7 +84,7 @@ internal static class UpCommand
             if ((parsed.GetValue(backend) == "etcd") != (parsed.GetValue(etcd) is not null))
             {
                 throw new CommandException(
-                    "--backend etcd and --etcd HOST:PORT belong together.",
+                    "--backend etcd and --etcd HOST:PORT must be used together.",
                     CommandException.UsageExitCode
                 );
             }

@@ -6,7 +6,7 @@ using Ordo.Storage;
 namespace Ordo.Cli.Commands;
 
 /// <summary>
-/// <c>ordo wal DIR|FILE</c>: prints the log of a member as text. It only reads, so that the member may be running.
+/// <c>ordo wal DIR|FILE</c>: prints the log of a member. It only reads, so the member may be running.
 /// </summary>
 internal static class WalCommand
 {
@@ -16,14 +16,14 @@ internal static class WalCommand
     {
         var path = new Argument<string>("path")
         {
-            Description = "The directory of one member's data, or one of its log files.",
+            Description = "The data directory of a member, or one of its log files.",
             HelpName = "PATH",
         };
-        var limit = CliOptions.IntegerOption("--limit", "How many records are printed at most.", 1, long.MaxValue);
+        var limit = CliOptions.IntegerOption("--limit", "The maximum number of records to print.", 1, long.MaxValue);
         var json = CliOptions.JsonOption();
         var command = new CliCommand(
             "wal",
-            "Prints the log of a member as text, without touching it.",
+            "Prints the write-ahead log of a member without changing it.",
             "ordo wal ordo-data/member-1",
             "ordo wal ordo-data/member-1/wal-0000000000000001.log --limit 10"
         )

@@ -3,16 +3,14 @@ using System.Diagnostics;
 namespace Ordo.Cli.Demo;
 
 /// <summary>
-/// Callers that take ids one at a time, with a pause after each: the demo is about gaps, not about speed.
+/// Requests IDs one at a time with short pauses, because the demo measures downtime and not throughput.
 /// </summary>
-/// <remarks>
-/// All of them end when this is ended, when there is no room for more ids, and as soon as one of them gets none.
-/// </remarks>
+/// <remarks>All callers stop on cancellation, when the recorder is full, or when one request fails.</remarks>
 internal sealed class DemoCallers(DemoStatistics statistics, CancellationTokenSource stopSource)
 {
     private static readonly TimeSpan RequestInterval = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>Completes when all have ended; fails with what the first got instead of an id.</summary>
+    /// <summary>Runs the callers until all have stopped. The task fails if any request failed.</summary>
     public Task RunAsync(IEnumerable<Func<Task<long>>> callers) =>
         Task.WhenAll(
             callers.Select((next, caller) => Task.Run(() => RunCallerAsync(caller, next), CancellationToken.None))

@@ -9,12 +9,10 @@ namespace Ordo.Cli.Demo;
 
 internal sealed record DemoPlan(int KillCount, TimeSpan KillInterval);
 
-/// <param name="IdViolation">What is wrong with the ids; null when each came once and none is missing.</param>
+/// <param name="IdViolation">The first missing or duplicate ID, or null.</param>
 internal sealed record DemoResult(int IdCount, IReadOnlyList<FailoverResult> Failovers, string? IdViolation);
 
-/// <summary>
-/// A cluster whose leader is killed again and again while callers take ids through the client library, as programs do.
-/// </summary>
+/// <summary>Repeatedly kills the leader of a cluster while callers request IDs through the client library.</summary>
 internal sealed class DemoRun(
     DemoPlan plan,
     IDemoView view,
@@ -42,9 +40,7 @@ internal sealed class DemoRun(
     private volatile ClusterInfo? _clusterInfo;
     private volatile ClusterFileMember? _killedMember;
 
-    /// <summary>
-    /// Shows the demo over data in a directory, to its end or until it is stopped; then it gives what there was so far.
-    /// </summary>
+    /// <summary>Runs the demo with its data in a directory. If it is canceled, it returns the results so far.</summary>
     public static async Task<DemoResult> RunAsync(
         DemoPlan plan,
         string directory,
@@ -83,7 +79,7 @@ internal sealed class DemoRun(
         }
         catch (OperationCanceledException) when (scenario.IsCancellationRequested)
         {
-            // What there was so far counts, unless a caller or the watching has failed: that is thrown below.
+            // Keep the partial results. If a caller or the monitor failed, that exception is thrown below.
         }
         finally
         {
@@ -95,7 +91,7 @@ internal sealed class DemoRun(
         await Task.WhenAll(clients.Select(client => client.DisposeAsync().AsTask()));
         if (_statistics.IsRecorderFull)
         {
-            WriteEventToView($"it ends here: no more than {MaxIds} ids are kept");
+            WriteEventToView($"stopped at the limit of {MaxIds} recorded IDs");
         }
 
         return new DemoResult(_statistics.IdCount, _failovers, _statistics.FindMissingOrDuplicateId());
@@ -109,7 +105,7 @@ internal sealed class DemoRun(
 
     private async Task RunScenarioAsync(CancellationToken stop)
     {
-        WriteEventToView($"{MemberCount} members run, and {CallerCount} callers take ids");
+        WriteEventToView($"{MemberCount} members are running, and {CallerCount} callers request IDs");
         for (var kill = 0; kill < plan.KillCount; kill++)
         {
             await Task.Delay(plan.KillInterval, stop);
@@ -134,7 +130,8 @@ internal sealed class DemoRun(
 
         var (failoverTime, longestWait) = (_statistics.GetLongestGapBetweenIds(), _statistics.GetLongestCallerWait());
         WriteEventToView(
-            $"next id after {failoverTime.TotalMilliseconds:F0} ms; longest wait of a caller {longestWait.TotalMilliseconds:F0} ms; member {leader.Id} leads"
+            $"next ID after {failoverTime.TotalMilliseconds:F0} ms; max latency "
+                + $"{longestWait.TotalMilliseconds:F0} ms; member {leader.Id} is the leader"
         );
         await Task.Delay(KilledMemberRestartDelay, stop);
         cluster.StartMember(victim);
@@ -157,7 +154,7 @@ internal sealed class DemoRun(
         }
     }
 
-    /// <summary>Waits until somebody leads who is not the one that was killed.</summary>
+    /// <summary>Waits for a leader other than the excluded member.</summary>
     private async Task<ClusterFileMember> WaitForLeaderAsync(int excludedId, CancellationToken stop)
     {
         var startedAt = Stopwatch.GetTimestamp();
@@ -171,10 +168,10 @@ internal sealed class DemoRun(
             await Task.Delay(PollInterval, stop);
         }
 
-        throw new CommandException($"No member has led for {FailoverTimeout.TotalSeconds:0} s.");
+        throw new CommandException($"No leader was elected within {FailoverTimeout.TotalSeconds:0} s.");
     }
 
-    /// <summary>Looks at the cluster and draws it, until the end; when it cannot, that is the end.</summary>
+    /// <summary>Polls and renders the cluster status until the demo ends. A failure here stops the demo.</summary>
     private async Task MonitorAndRenderClusterAsync(OrdoClient observer)
     {
         var (ids, sampledAt, rate) = (0, Stopwatch.GetTimestamp(), 0.0);
@@ -210,7 +207,7 @@ internal sealed class DemoRun(
         }
         catch (Exception failure) when (failure is OrdoException or OperationCanceledException)
         {
-            // Nobody tells at the moment; the next look will.
+            // No member responded. Keep the previous status until the next poll.
         }
     }
 

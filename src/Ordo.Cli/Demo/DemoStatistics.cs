@@ -3,7 +3,7 @@ using Ordo.Cli.Bench;
 
 namespace Ordo.Cli.Demo;
 
-/// <summary>One kill of a leader and what came of it.</summary>
+/// <summary>The measurements of one failover.</summary>
 internal sealed record FailoverResult(
     int KilledMemberId,
     TimeSpan LongestGapBetweenIds,
@@ -14,7 +14,7 @@ internal sealed record FailoverResult(
 
 internal sealed record DemoMember(int Id, string Role, int ProcessId);
 
-/// <summary>What callers got so far, and how long they waited for it. Any thread may use it.</summary>
+/// <summary>Tracks the IDs that callers received and how long they waited. This class is thread-safe.</summary>
 internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
 {
     private readonly long _startedAt = Stopwatch.GetTimestamp();
@@ -31,10 +31,10 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     public long HighestId => Volatile.Read(ref _highestId);
     public bool IsRecorderFull => recorder.IsFull;
 
-    /// <summary>What is wrong with the ids; asked for when no caller takes any more.</summary>
+    /// <summary>Describes the first missing or duplicate ID. Call it only after all callers have stopped.</summary>
     public string? FindMissingOrDuplicateId() => recorder.FindMissingOrDuplicateId(step: 1);
 
-    /// <summary>A caller, counted from 0, was given an id. False when there is no room for more.</summary>
+    /// <summary>Records an ID for the caller with this index. Returns false if the recorder is now full.</summary>
     public bool RecordId(int caller, long id, long requestedAt)
     {
         lock (_lock)
@@ -54,7 +54,8 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
     }
 
     /// <summary>
-    /// Whether each caller has got an id that it asked for after the timestamp, and so all that it waited for before.
+    /// Returns whether every caller has completed a request that started after the timestamp. All earlier requests have
+    /// then completed, too.
     /// </summary>
     public bool AllCallersWereServedSince(long timestamp)
     {
@@ -72,7 +73,7 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
         }
     }
 
-    /// <summary>The longest time without an id since <see cref="ResetWaitTimes"/>, the present one included.</summary>
+    /// <summary>Returns the longest time without an ID since <see cref="ResetWaitTimes"/>, up to now.</summary>
     public TimeSpan GetLongestGapBetweenIds()
     {
         lock (_lock)
@@ -82,9 +83,7 @@ internal sealed class DemoStatistics(IdAndLatencyRecorder recorder, int callers)
         }
     }
 
-    /// <summary>
-    /// The longest time that a caller waited for an id, of those that came since <see cref="ResetWaitTimes"/>.
-    /// </summary>
+    /// <summary>Returns the highest latency of the requests completed since <see cref="ResetWaitTimes"/>.</summary>
     public TimeSpan GetLongestCallerWait()
     {
         lock (_lock)

@@ -1,22 +1,22 @@
 namespace Ordo.Cli.Demo;
 
-/// <summary>Who shows a demo while it runs.</summary>
+/// <summary>Displays the progress of the demo.</summary>
 internal interface IDemoView : IAsyncDisposable
 {
     void WriteEvent(TimeSpan elapsed, string message);
 
-    /// <summary>Shows how things stand; called some times a second.</summary>
+    /// <summary>Shows the current status. It is called several times per second.</summary>
     void Render(DemoStatistics statistics, double rate, IReadOnlyList<DemoMember> members);
 }
 
-/// <summary>One line for each thing that happened, for output that is no terminal; null is nowhere.</summary>
+/// <summary>Prints one line per event, for redirected output. With a null writer, it prints nothing.</summary>
 internal sealed class PlainDemoView(TextWriter? output) : IDemoView
 {
     public void WriteEvent(TimeSpan elapsed, string message) => output?.WriteLine(FormatEvent(elapsed, message));
 
     public void Render(DemoStatistics statistics, double rate, IReadOnlyList<DemoMember> members)
     {
-        // What is seen in between is for terminals.
+        // Only a terminal shows the live status.
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;

@@ -3,12 +3,10 @@ using Spectre.Console.Rendering;
 
 namespace Ordo.Cli.Demo;
 
-/// <summary>
-/// The demo in a terminal of 80 columns and 24 lines: the members, the ids, and the story so far, drawn over itself.
-/// </summary>
+/// <summary>Redraws the members, ID statistics and recent events in place. It fits an 80 by 24 terminal.</summary>
 internal sealed class LiveDemoView : IDemoView
 {
-    private const int MaxEventLines = 11; // What fits below the table of three members.
+    private const int MaxEventLines = 11; // This many lines fit below the table of three members.
     private const int MaxColumns = 79;
 
     private readonly Lock _lock = new();
@@ -72,7 +70,7 @@ internal sealed class LiveDemoView : IDemoView
         }
 
         var ids =
-            $"ids: [bold]{statistics.IdCount}[/]   {rate:F0}/s   highest: [bold]{statistics.HighestId}[/]   "
+            $"IDs: [bold]{statistics.IdCount}[/]   {rate:F0}/s   highest: [bold]{statistics.HighestId}[/]   "
             + $"since the last: {statistics.TimeSinceLastId.TotalMilliseconds:F0} ms";
         return new Rows([
             table,

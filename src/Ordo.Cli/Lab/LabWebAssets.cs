@@ -4,16 +4,14 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Lab;
 
-/// <summary>
-/// The folder that holds the page: one that somebody names, or what is built from the sources around this program.
-/// </summary>
+/// <summary>The files of the lab page. They come from a given folder, or are built from the source checkout.</summary>
 internal sealed class LabWebAssets : IDisposable
 {
     private const string ProjectPath = "tools/Ordo.Lab";
     private const string BuildScriptPath = "tools/Ordo.Lab/build";
     private const string InjectedBugsPath = "tools/Ordo.Simulator/InjectedBugs";
 
-    /// <summary>What the page is made of, besides what says how to build.</summary>
+    /// <summary>A change in any of these folders causes a rebuild.</summary>
     private static readonly string[] SourceFolders =
     [
         ProjectPath,
@@ -46,7 +44,8 @@ internal sealed class LabWebAssets : IDisposable
             return File.Exists(Path.Combine(folder, "_framework", "dotnet.js"))
                 ? new LabWebAssets(Path.GetFullPath(folder), sourceRoot: null)
                 : throw new CommandException(
-                    $"There is no lab in '{folder}': name the folder into which lab.zip of the release was unpacked.",
+                    $"There is no lab in '{folder}'. Specify the folder into which lab.zip of the release was "
+                        + "unpacked.",
                     CommandException.UsageExitCode
                 );
         }
@@ -59,17 +58,18 @@ internal sealed class LabWebAssets : IDisposable
 
         return root is null
             ? throw new CommandException(
-                $"This program has no sources around it: unpack lab.zip of the release, and name its folder: {ProgramName.AsInvoked} lab FOLDER.",
+                "The sources of the lab were not found. Unpack lab.zip of the release, and run: "
+                    + $"{ProgramName.AsInvoked} lab FOLDER.",
                 CommandException.UsageExitCode
             )
             : new LabWebAssets(await BuildIfSourcesChangedAsync(root, stop), root);
     }
 
     /// <summary>
-    /// Builds a machine that is broken on purpose when somebody asks for it, which takes half a minute. The release has
-    /// some of them ready.
+    /// Builds the variant of the lab with an injected bug when the browser first requests it. That takes half a minute.
+    /// A release includes some prebuilt variants.
     /// </summary>
-    /// <param name="path">What the browser asks for; anything else than such a machine is left alone.</param>
+    /// <param name="path">The request path. It is ignored unless it names such a variant.</param>
     public async Task BuildInjectedBugOnDemandAsync(string path, CancellationToken stop)
     {
         const string Prefix = "/_framework/dotnet.",
@@ -115,7 +115,8 @@ internal sealed class LabWebAssets : IDisposable
     public void Dispose() => _buildLock.Dispose();
 
     /// <summary>
-    /// Each state of the sources has its own folder: a build changes nothing of what another process hands out.
+    /// Builds each version of the sources into its own folder, so that a build does not change the files that another
+    /// process is serving.
     /// </summary>
     private static async Task<string> BuildIfSourcesChangedAsync(string root, CancellationToken stop)
     {
@@ -162,7 +163,7 @@ internal sealed class LabWebAssets : IDisposable
         }
         catch (OperationCanceledException)
         {
-            build.WaitForExit(CanceledBuildExitTimeout); // In a terminal it is asked to stop, too.
+            build.WaitForExit(CanceledBuildExitTimeout); // In a terminal, the build also receives Ctrl-C.
             build.Kill(entireProcessTree: true);
             throw;
         }
@@ -177,12 +178,13 @@ internal sealed class LabWebAssets : IDisposable
         catch (Win32Exception exception)
         {
             throw new CommandException(
-                $"The page is built by a script for bash, which does not start here ({exception.Message}). Take lab.zip of a release: {ProgramName.AsInvoked} lab FOLDER."
+                $"Cannot start the bash script that builds the page ({exception.Message}). Unpack lab.zip of "
+                    + $"a release, and run: {ProgramName.AsInvoked} lab FOLDER."
             );
         }
     }
 
-    /// <summary>Folders count, too: theirs is the time at which a file was added or removed.</summary>
+    /// <summary>Returns the latest write time. It includes folders, to detect added and removed files.</summary>
     private static DateTime GetLastSourceChangeTime(string root) =>
         SourceFolders
             .Select(folder => Path.Combine(root, folder))

@@ -6,17 +6,17 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>
-/// Looks whether the ports of a cluster are free before anything is started, so that a taken one is one clear line.
+/// Checks the ports of a cluster before any member starts, so that a conflict causes one clear error.
 /// </summary>
 internal static class ClusterPorts
 {
     private const int PortsPerMember = 10;
 
-    /// <summary>A base port above which the API and peer ports of that many members are free now.</summary>
+    /// <summary>Finds a base port for which the ports of all members are currently free.</summary>
     public static int FindFreeBasePort(int members) =>
         LocalPorts.FindFreePortRangeStart((members + 1) * PortsPerMember);
 
-    /// <exception cref="CommandException">One is taken.</exception>
+    /// <exception cref="CommandException">A port is in use or cannot be bound.</exception>
     public static void EnsureFree(IReadOnlyList<ClusterFileMember> members)
     {
         foreach (var endPoint in GetEndPoints(members))
@@ -28,7 +28,9 @@ internal static class ClusterPorts
                         ? "is taken"
                         : $"cannot be used ({failure.Message})";
                 throw new CommandException(
-                    $"Port {endPoint} {reason}: end what listens there, or choose other ports with --base-port (a cluster that exists keeps its own; give another --data too)."
+                    $"Port {endPoint} {reason}. Stop the program that uses it, or choose other ports with "
+                        + "--base-port. An existing cluster keeps its ports, so that also requires another --data "
+                        + "directory."
                 );
             }
         }

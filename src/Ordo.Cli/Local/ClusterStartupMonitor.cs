@@ -4,16 +4,14 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>
-/// Tells when the cluster can be used: a majority is ready, and every other member has ended or is late.
-/// </summary>
+/// <summary>Reports when a majority of the members is ready, and every other member has exited or is late.</summary>
 internal sealed class ClusterStartupMonitor(
     IReadOnlyList<ClusterFileMember> members,
     Func<ClusterFileMember, CancellationToken, Task> waitUntilReady,
     IClusterEventReporter reporter
 )
 {
-    /// <summary>Who is not ready by then is late.</summary>
+    /// <summary>A member that is not ready after this time counts as late.</summary>
     private static readonly TimeSpan ExpectedStartupTime = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<int, TaskCompletionSource> _exitSignalsByMemberId = new(
@@ -22,10 +20,10 @@ internal sealed class ClusterStartupMonitor(
         )
     );
 
-    /// <summary>A member has ended: nobody needs to wait for it.</summary>
+    /// <summary>Stops waiting for a member that has exited.</summary>
     public void OnMemberExited(ClusterFileMember member) => _exitSignalsByMemberId[member.Id].TrySetResult();
 
-    /// <summary>Returns when all are ready, or when all shall stop. Late members are told one by one.</summary>
+    /// <summary>Runs until all members are ready or it is canceled. Late members are reported individually.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         var readyTasks = members.ToDictionary(member => member, member => waitUntilReady(member, stop));
@@ -48,7 +46,7 @@ internal sealed class ClusterStartupMonitor(
         }
     }
 
-    /// <summary>Waits until it is worth while to tell.</summary>
+    /// <summary>Waits until each member is ready, has exited or is late, and then until a majority is ready.</summary>
     private async Task WaitForQuorumAsync(Dictionary<ClusterFileMember, Task> readyTasks, CancellationToken stop)
     {
         var gracePeriod = Task.Delay(ExpectedStartupTime, stop);
@@ -62,7 +60,7 @@ internal sealed class ClusterStartupMonitor(
         {
             var pending = readyTasks.Where(entry => !entry.Value.IsCompleted).ToList();
 
-            // That a member has ended is told elsewhere.
+            // LocalCluster reports the members that have exited.
             var late = pending
                 .Where(entry => !_exitSignalsByMemberId[entry.Key.Id].Task.IsCompleted)
                 .Select(entry => entry.Key.Id)
@@ -73,7 +71,7 @@ internal sealed class ClusterStartupMonitor(
                 hasWarned = true;
             }
 
-            // When all was stopped meanwhile, these tasks say so.
+            // These tasks throw if the cluster was stopped in the meantime.
             await (
                 pending.Count > 0
                     ? await Task.WhenAny(pending.Select(entry => entry.Value))

@@ -3,29 +3,24 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>What <c>ordo up</c> tells on standard output while it runs, each thing at once.</summary>
+/// <summary>Prints the events of <c>ordo up</c> on standard output as they happen.</summary>
 internal interface IClusterEventReporter
 {
-    /// <summary>All members were started; a process of 0 stands for one that could not be.</summary>
+    /// <summary>Reports the started members. The process ID is 0 for a member that failed to start.</summary>
     void OnAllMembersStarted(IReadOnlyList<(ClusterFileMember Member, int ProcessId)> members);
 
-    /// <summary>A majority of the members is ready, and the cluster can be used.</summary>
+    /// <summary>Reports that a majority of the members is ready, so the cluster can be used.</summary>
     void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late);
 
-    /// <summary>One of the late members is ready too.</summary>
     void OnLateMemberReady(ClusterFileMember member);
 
-    /// <summary>
-    /// A member ended by itself; <paramref name="restartDelay"/> says when it is started again, null that it is not.
-    /// </summary>
+    /// <summary>Reports an unexpected exit. <paramref name="restartDelay"/> is null if no restart follows.</summary>
     void OnMemberExited(ClusterFileMember member, string reason, string restartCommand, TimeSpan? restartDelay);
 
     void OnMemberRestarted(ClusterFileMember member, int processId);
 }
 
-/// <summary>
-/// Passes on what is told as long as it can be: a cluster does not end because its report cannot be written.
-/// </summary>
+/// <summary>Catches the I/O errors of another reporter, so that a failure to print does not stop the cluster.</summary>
 internal sealed class BestEffortClusterEventReporter(IClusterEventReporter inner) : IClusterEventReporter
 {
     private int _outputFailedFlag;
@@ -58,7 +53,7 @@ internal sealed class BestEffortClusterEventReporter(IClusterEventReporter inner
         {
             if (Interlocked.Exchange(ref _outputFailedFlag, 1) == 0 && failure is not OutputClosedException)
             {
-                StandardError.WriteLine($"{failure.Message.TrimEnd('.')}. The cluster goes on.");
+                StandardError.WriteLine($"{failure.Message.TrimEnd('.')}. The cluster keeps running.");
             }
         }
     }

@@ -6,11 +6,11 @@ internal interface IRunningMember : IAsyncDisposable
     int ProcessId { get; }
 
     /// <summary>
-    /// Completes when it has ended: with null when it was asked to, else with the reason in a few words.
+    /// Completes when the member exits, with a short reason, or with null after a requested shutdown.
     /// </summary>
     Task<string?> ExitReasonTask { get; }
 
-    /// <summary>Lets it hand over leadership and write what is under way, and ends it.</summary>
+    /// <summary>Stops the member gracefully, so that it can transfer leadership and finish pending writes.</summary>
     Task StopAsync();
 }
 

@@ -11,7 +11,7 @@ internal sealed class InProcessMember(OrdoServer server) : IRunningMember
 
     public Task<string?> ExitReasonTask => server.MemberStopReasonTask;
 
-    /// <exception cref="LocalMemberStartException">It cannot start.</exception>
+    /// <exception cref="LocalMemberStartException">The member cannot start.</exception>
     public static async Task<IRunningMember> StartAsync(OrdoMemberOptions options, ILoggerFactory loggers)
     {
         OrdoServer? server = null;

@@ -4,7 +4,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>The report for programs: one JSON object per line.</summary>
+/// <summary>Prints each event as one line of JSON.</summary>
 internal sealed class JsonClusterEventReporter(string dataDirectory) : IClusterEventReporter
 {
     private static readonly JsonSerializerOptions SerializerOptions = new()

@@ -6,7 +6,7 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>
-/// Runs the members of a local cluster until it is asked to stop, and starts those that end again when that is wanted.
+/// Runs the members of a local cluster until it is stopped, and optionally restarts members that exit.
 /// </summary>
 internal sealed class LocalCluster(
     IReadOnlyList<ClusterFileMember> members,
@@ -46,7 +46,7 @@ internal sealed class LocalCluster(
         if (!stop.IsCancellationRequested)
         {
             throw new CommandException(
-                "All members have ended. The data stays; 'ordo up' with the same --data goes on with it."
+                "All members have exited. To restart the cluster, run 'ordo up' with the same --data."
             );
         }
     }
@@ -66,7 +66,7 @@ internal sealed class LocalCluster(
         }
     }
 
-    /// <summary>Returns when the member has ended for good, or when all shall stop.</summary>
+    /// <summary>Supervises a member until it exits without a restart, or until the cluster is stopped.</summary>
     private async Task SuperviseMemberAsync(
         ClusterFileMember member,
         MemberStartAttempt attempt,
@@ -97,7 +97,7 @@ internal sealed class LocalCluster(
         }
     }
 
-    /// <summary>Why the member ended; null when all shall stop.</summary>
+    /// <summary>Returns why the member exited, or null if the whole cluster is stopping.</summary>
     private static async Task<string?> WaitForMemberExitAsync(MemberStartAttempt attempt, CancellationToken stop)
     {
         var stopped = Task.Delay(Timeout.Infinite, stop);

@@ -8,17 +8,18 @@ using Ordo.Storage;
 namespace Ordo.Cli.Local;
 
 /// <summary>The data directory of a local cluster: <c>ordo.json</c> and one directory for each member.</summary>
-/// <param name="storageLock">Held while the folder is open, so that two <c>ordo up</c> do not run the same cluster.</param>
+/// <param name="storageLock">Prevents two <c>ordo up</c> processes from running the same cluster.</param>
 internal sealed class LocalClusterDirectory(string configPath, ClusterFile cluster, StorageLock storageLock)
     : IDisposable
 {
-    /// <summary>The <c>ordo.json</c>.</summary>
+    /// <summary>The path of <c>ordo.json</c>.</summary>
     public string ConfigPath => configPath;
 
     public ClusterFile ClusterFile => cluster;
 
     /// <summary>
-    /// Whether its members may begin a cluster in etcd: not beside one that has a state, as after a restore.
+    /// Whether the members may bootstrap a cluster in etcd. They must not if any member has a snapshot, for example
+    /// after a restore.
     /// </summary>
     public bool ShouldBootstrapInEtcd { get; } =
         ReadEtcdServers(configPath) is not null
@@ -35,14 +36,14 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         );
 
     /// <summary>
-    /// Opens the directory of a cluster; where there is none, a new one is formed, once (INVARIANTS 9).
+    /// Opens the directory of a cluster. It bootstraps a cluster only if the directory contains none.
     /// </summary>
-    /// <param name="members">How many members; null for what is there, or 3.</param>
-    /// <param name="basePort">The base of the ports; null for what is there, or 7400.</param>
-    /// <param name="voters">How many members of a new cluster vote, the first ones; null for all.</param>
-    /// <param name="etcd">The servers of the etcd that orders for a new cluster; null when its members do that.</param>
-    /// <param name="etcdPrefix">The key prefix of a new cluster in that etcd; null for the default.</param>
-    /// <exception cref="CommandException">It cannot be used, or holds a cluster of another kind.</exception>
+    /// <param name="members">The number of members, or null for the existing number or the default of 3.</param>
+    /// <param name="basePort">The base port, or null for the existing ports or the default of 7400.</param>
+    /// <param name="voters">The number of voters in a new cluster, starting with member 1, or null for all.</param>
+    /// <param name="etcd">The etcd endpoints of a new cluster, or null for the Raft backend.</param>
+    /// <param name="etcdPrefix">The etcd key prefix of a new cluster, or null for the default.</param>
+    /// <exception cref="CommandException">The directory is unusable, or its cluster has other settings.</exception>
     public static LocalClusterDirectory OpenOrCreate(
         string directory,
         int? members,
@@ -57,7 +58,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             var path = Path.Combine(Path.GetFullPath(directory), ClusterFile.FileName);
             if (!File.Exists(path))
             {
-                // Before anything is written, so that another attempt with other ports finds nothing in its way.
+                // Check before writing anything, so that a retry with other ports finds no leftover files.
                 ClusterPorts.EnsureFree(BuildClusterFileFromOptions(members, basePort).Members);
             }
 
@@ -76,7 +77,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(
-                $"'{directory}' cannot hold the data of a cluster: {failure.Message.TrimEnd('.')}. Give --data a directory that can be written."
+                $"'{directory}' cannot hold the data of a cluster: {failure.Message.TrimEnd('.')}. Set --data "
+                    + "to a writable directory."
             );
         }
         catch (Exception failure)
@@ -123,7 +125,9 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             if (cluster is not null && etcd is not null && etcd != ReadEtcdServers(path))
             {
                 throw new CommandException(
-                    $"'{path}' is a cluster already, which goes on with the backend it has: leave --backend and --etcd out (etcd:servers can be changed in that file), or give another --data.",
+                    $"'{path}' describes an existing cluster, whose backend cannot be changed. Omit --backend "
+                        + "and --etcd, or use another --data. To change the etcd endpoints, edit etcd:servers in "
+                        + "that file.",
                     CommandException.UsageExitCode
                 );
             }
@@ -168,10 +172,7 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
     private static bool HasDifferentPorts(ClusterFile cluster, int? basePort) =>
         basePort is { } port && !cluster.Members.SequenceEqual(ClusterFile.Create(cluster.Members.Count, port).Members);
 
-    /// <summary>
-    /// Whether no member ever ran over its directory: a first start that failed left them, and nothing was ever
-    /// ordered.
-    /// </summary>
+    /// <summary>Returns whether no member has ever started, as after a failed first attempt.</summary>
     private static bool WasNeverStarted(string path, ClusterFile cluster) =>
         cluster.Members.All(member =>
         {
@@ -205,7 +206,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is not null && voters is not null)
         {
             throw new CommandException(
-                $"'{path}' is a cluster already: leave --voters out, and change who votes with 'ordo cluster promote', 'add' and 'remove'; or give another --data.",
+                $"'{path}' describes an existing cluster. Omit --voters, or use another --data. To change the "
+                    + "voters, use 'ordo cluster promote', 'add' and 'remove'.",
                 CommandException.UsageExitCode
             );
         }
@@ -213,7 +215,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is null && voters > BuildClusterFileFromOptions(members, basePort).Members.Count)
         {
             throw new CommandException(
-                $"--voters {voters} is more than the {BuildClusterFileFromOptions(members, basePort).Members.Count} members of the new cluster.",
+                $"--voters {voters} is more than the "
+                    + $"{BuildClusterFileFromOptions(members, basePort).Members.Count} members of the new cluster.",
                 CommandException.UsageExitCode
             );
         }
@@ -221,7 +224,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is not null && members is { } count && count != cluster.Members.Count)
         {
             throw new CommandException(
-                $"'{path}' is a cluster of {cluster.Members.Count} members, not of {count}: leave --members out, or give another --data.",
+                $"'{path}' describes a cluster of {cluster.Members.Count} members, not {count}. Omit "
+                    + "--members, or use another --data.",
                 CommandException.UsageExitCode
             );
         }
@@ -229,13 +233,17 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
         if (cluster is not null && HasDifferentPorts(cluster, basePort))
         {
             throw new CommandException(
-                $"'{path}' has other ports (member 1 has {cluster.Members[0].ApiPort}): leave --base-port out, or give another --data.",
+                $"'{path}' has other ports (member 1 has {cluster.Members[0].ApiPort}). Omit --base-port, or "
+                    + "use another --data.",
                 CommandException.UsageExitCode
             );
         }
     }
 
-    /// <summary>The file is written last: as long as it is missing, nothing was ever ordered here.</summary>
+    /// <summary>
+    /// Bootstraps a cluster. The configuration file is written last, so no member can have committed anything while it
+    /// is missing.
+    /// </summary>
     private static ClusterFile Bootstrap(
         PosixDisk disk,
         string path,

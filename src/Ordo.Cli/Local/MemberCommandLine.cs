@@ -11,7 +11,10 @@ internal sealed class MemberCommandLine(
     bool shouldBootstrap = false
 )
 {
-    /// <summary>Starts the member as a child, whose output goes to standard error; a quiet one shows nothing.</summary>
+    /// <summary>
+    /// Starts the member as a child process, and forwards its output to standard error. In quiet mode, the child's own
+    /// standard error is hidden.
+    /// </summary>
     public ChildProcess StartProcess(ClusterFileMember member, bool isQuiet) =>
         ChildProcess.Start(
             shouldBootstrap ? [.. GetArguments(member), "--bootstrap"] : GetArguments(member),
@@ -20,7 +23,7 @@ internal sealed class MemberCommandLine(
             SetRuntimeEnvironmentVariables
         );
 
-    /// <summary>The line that starts the member again, as it is typed in a shell.</summary>
+    /// <summary>Returns the shell command that restarts the member.</summary>
     public string ToShellCommand(ClusterFileMember member) =>
         ChildProcess.FormatCommandLine([
             .. ProgramName.FullPath is { } path ? [path] : ChildProcess.SelfLaunchCommand,
@@ -32,8 +35,8 @@ internal sealed class MemberCommandLine(
         ChildRuntimeSettings.ApplyToEnvironment(environment, memberCount);
         if (usesEtcd)
         {
-            // Their time goes into a gRPC call for each batch, and some slow seconds at the start lose them no
-            // election.
+            // Profile-guided optimization speeds up the gRPC call for each batch. It slows down the first seconds,
+            // which is harmless because these members hold no elections.
             environment.TryAdd("DOTNET_TieredPGO", "1");
         }
     }

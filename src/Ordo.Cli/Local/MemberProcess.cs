@@ -6,8 +6,8 @@ namespace Ordo.Cli.Local;
 /// <summary>A member in a child process.</summary>
 internal sealed class MemberProcess : IRunningMember
 {
-    /// <summary>The reason of a member that was asked to end, but not by <c>ordo up</c>.</summary>
-    public const string ExternalStopExitReason = "it was asked to";
+    /// <summary>The exit reason after a graceful shutdown that <c>ordo up</c> did not request.</summary>
+    public const string ExternalStopExitReason = "shutdown was requested";
 
     private const string KilledReasonPrefix = "killed by ";
 
@@ -40,7 +40,7 @@ internal sealed class MemberProcess : IRunningMember
         }
     }
 
-    /// <summary>Ends it without a word, as a crash does, and waits until it is gone.</summary>
+    /// <summary>Kills the process without a graceful shutdown, and waits until it has exited.</summary>
     public Task KillAsync() => _process.KillAsync();
 
     public Task StopAsync() => _process.StopAsync();
@@ -51,13 +51,11 @@ internal sealed class MemberProcess : IRunningMember
         return ValueTask.CompletedTask;
     }
 
-    /// <summary>Whether nothing is wrong with a member that ended for this reason, but somebody ended it.</summary>
+    /// <summary>Returns whether the reason is an external signal rather than a failure of the member.</summary>
     public static bool WasStoppedExternally(string reason) =>
         reason == ExternalStopExitReason || reason.StartsWith(KilledReasonPrefix, StringComparison.Ordinal);
 
-    /// <summary>
-    /// Returns when a signal has reached this process too: Ctrl-C in a terminal may end a member first.
-    /// </summary>
+    /// <summary>Waits briefly for a signal to reach this process, because Ctrl-C may stop a member first.</summary>
     public static async Task WaitForSignalPropagationAsync(CancellationToken stop) =>
         await Task.Delay(SignalPropagationDelay, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
@@ -66,7 +64,7 @@ internal sealed class MemberProcess : IRunningMember
         {
             { ExitCode: 0 } => null,
             { TerminatingSignalNumber: not null } exit => $"{exit}",
-            var exit when _isQuiet => $"{exit}: {exit.LastErrorLine?.TrimEnd('.') ?? "it said nothing"}",
-            var exit => $"{exit}, and its last line on standard error says why",
+            var exit when _isQuiet => $"{exit}: {exit.LastErrorLine?.TrimEnd('.') ?? "no error message"}",
+            var exit => $"{exit} (see its last line on standard error)",
         };
 }

@@ -1,13 +1,9 @@
 namespace Ordo.Cli.Local;
 
-/// <summary>
-/// How long to wait before a member is started again: not at all, unless it keeps ending as soon as it is started.
-/// </summary>
+/// <summary>Delays the restart of a member that repeatedly exits soon after it starts.</summary>
 internal sealed class RestartBackoff
 {
-    /// <summary>
-    /// A shorter run is a failed start: a process takes a second or two to say that its directory is damaged.
-    /// </summary>
+    /// <summary>A shorter run counts as a failed start. A member needs a second or two to detect corruption.</summary>
     public static readonly TimeSpan MinHealthyUptime = TimeSpan.FromSeconds(5);
 
     public static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(30);
@@ -17,7 +13,8 @@ internal sealed class RestartBackoff
     private int _consecutiveFailures;
 
     /// <summary>
-    /// The wait after such a run: none after a long one or the first short one, then 100 ms, doubled each time.
+    /// Returns the delay before the next start. It is zero until the second consecutive failure, and then starts at 100
+    /// ms and doubles each time.
     /// </summary>
     public TimeSpan NextDelay(TimeSpan uptime)
     {

@@ -5,13 +5,11 @@ using Ordo.Server.Options;
 namespace Ordo.Cli.Local;
 
 /// <summary>
-/// A new cluster of member processes, which end with this object, and with this process however it ends.
+/// A new cluster of child processes. They stop on disposal, or when this process exits for any reason.
 /// </summary>
 internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDisposable
 {
-    /// <summary>
-    /// How long a member may take until it is ready. Alone on a machine it takes a third of a second.
-    /// </summary>
+    /// <summary>How long a member may take to become ready. On an idle machine, it needs about 0.3 seconds.</summary>
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(60);
 
     private readonly MemberCommandLine _commandLine = folder.CreateMemberCommandLine();
@@ -20,9 +18,9 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
     public IReadOnlyList<ClusterFileMember> Members => folder.ClusterFile.Members;
 
     /// <summary>
-    /// Starts all members over an empty or missing directory, on free ports, and waits until each is ready.
+    /// Starts all members in an empty or missing directory on free ports, and waits until they are ready.
     /// </summary>
-    /// <param name="etcd">The servers of the etcd that orders; null when the members do that.</param>
+    /// <param name="etcd">The etcd endpoints, or null for the Raft backend.</param>
     /// <exception cref="CommandException">A member does not start.</exception>
     public static async Task<TemporaryCluster> StartAsync(
         string directory,
@@ -51,7 +49,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
         }
     }
 
-    /// <summary>The process of a member; 0 while none runs.</summary>
+    /// <summary>Returns the process ID of a member, or 0 if it is not running.</summary>
     public int GetProcessId(ClusterFileMember member) =>
         _processes.TryGetValue(member.Id, out var process) ? process.ProcessId : 0;
 
@@ -69,7 +67,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
         }
     }
 
-    /// <summary>Kills a member's process, as a crash does, and waits until it is gone.</summary>
+    /// <summary>Kills a member to simulate a crash, and waits until it has exited.</summary>
     public async Task KillMemberAsync(ClusterFileMember member)
     {
         _processes.TryRemove(member.Id, out var process);
@@ -77,7 +75,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
         await process.DisposeAsync();
     }
 
-    /// <summary>Asks a member's process to end, and waits until it has.</summary>
+    /// <summary>Stops a member gracefully, and waits until it has exited.</summary>
     public async Task StopMemberAsync(ClusterFileMember member)
     {
         _processes.TryRemove(member.Id, out var process);
@@ -85,8 +83,8 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
         await process.DisposeAsync();
     }
 
-    /// <summary>Waits until a member that was started says that it is ready.</summary>
-    /// <exception cref="CommandException">It has ended, or takes too long.</exception>
+    /// <summary>Waits until a started member passes its readiness check.</summary>
+    /// <exception cref="CommandException">The member exited, or the wait timed out.</exception>
     public async Task WaitUntilMemberReadyAsync(ClusterFileMember member, CancellationToken stop)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stop);
@@ -103,7 +101,7 @@ internal sealed class TemporaryCluster(LocalClusterDirectory folder) : IAsyncDis
 
             await timeout.CancelAsync();
             stop.ThrowIfCancellationRequested();
-            throw new CommandException($"Member {member.Id} ended at its start: {reason}.");
+            throw new CommandException($"Member {member.Id} exited during startup: {reason}.");
         }
 
         try

@@ -3,7 +3,7 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>A new directory, which is removed with this object.</summary>
+/// <summary>A new directory that is deleted on disposal.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
     // It survives a restart of the machine (Filesystem Hierarchy Standard 3.0, §5.15), and so is on a disk.
@@ -13,9 +13,9 @@ internal sealed class TemporaryDirectory : IDisposable
 
     public string Path { get; }
 
-    /// <param name="parent">Where; null for the place of temporary data on this machine's disk.</param>
-    /// <param name="requireDisk">Whether a place in memory is refused, as it must be where flushes are measured.</param>
-    /// <exception cref="CommandException">It cannot be created, or it would be in memory.</exception>
+    /// <param name="parent">The parent directory, or null for the system's temporary directory.</param>
+    /// <param name="requireDisk">Whether to reject an in-memory file system, where flushes cannot be measured.</param>
+    /// <exception cref="CommandException">The directory cannot be created, or would be in memory.</exception>
     public static TemporaryDirectory Create(string? parent, bool requireDisk)
     {
         var root = parent ?? (Directory.Exists(DiskBackedTempPath) ? DiskBackedTempPath : System.IO.Path.GetTempPath());
@@ -27,7 +27,7 @@ internal sealed class TemporaryDirectory : IDisposable
                 EnsureDiskBacked(
                     $"'{root}'",
                     new DriveInfo(FindExistingAncestor(fullPath)).DriveFormat,
-                    "give --data a directory on a real disk"
+                    "Set --data to a directory on a real disk"
                 );
             }
 
@@ -38,18 +38,18 @@ internal sealed class TemporaryDirectory : IDisposable
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new CommandException(
-                $"'{root}' cannot hold data: {failure.Message.TrimEnd('.')}. Give --data a directory that can be written."
+                $"'{root}' cannot hold data: {failure.Message.TrimEnd('.')}. Set --data to a writable directory."
             );
         }
     }
 
-    /// <summary>Refuses a place in memory; a file system that is not known is taken for a disk.</summary>
+    /// <summary>Rejects an in-memory file system. An unknown file system is assumed to be on a disk.</summary>
     public static void EnsureDiskBacked(string description, string? fileSystem, string hint)
     {
         if (fileSystem is "tmpfs" or "ramfs")
         {
             throw new CommandException(
-                $"{description} is in memory ({fileSystem}), where a flush costs nothing: {hint}."
+                $"{description} is in memory ({fileSystem}), so flushes cannot be measured. {hint}."
             );
         }
     }
@@ -57,7 +57,7 @@ internal sealed class TemporaryDirectory : IDisposable
     public void Dispose() => Directory.Delete(Path, recursive: true);
 
     /// <summary>
-    /// The directory itself, or the nearest one above it that is there: a place that is refused is not created.
+    /// Returns the path or its nearest existing ancestor, so that it can be checked before it is created.
     /// </summary>
     private static string FindExistingAncestor(string path)
     {

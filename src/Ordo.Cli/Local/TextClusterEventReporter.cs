@@ -3,7 +3,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>The report for people.</summary>
+/// <summary>Prints events as human-readable text.</summary>
 internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterEventReporter
 {
     private IReadOnlyList<ClusterFileMember> _members = [];
@@ -58,7 +58,7 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
     public void OnMemberRestarted(ClusterFileMember member, int processId) =>
         WriteLine($"member {member.Id} was started again as process {processId}");
 
-    /// <summary>The sentence of a member that already names itself is not led by its name again.</summary>
+    /// <summary>Formats an exit, and names the member unless the reason already does.</summary>
     private static string FormatExit(ClusterFileMember member, string reason) =>
         reason.StartsWith($"Member {member.Id} ", StringComparison.Ordinal)
             ? $"ended: {reason}"
@@ -67,10 +67,10 @@ internal sealed class TextClusterEventReporter(string dataDirectory) : IClusterE
     private static string FormatRestartHint(string reason, string restartCommand, TimeSpan? restartDelay) =>
         restartDelay switch
         {
-            { Ticks: 0 } => "It is started again now",
-            { } wait => $"It is started again in {Math.Max(0.1, wait.TotalSeconds):0.#} s",
+            { Ticks: 0 } => "Restarting it now",
+            { } wait => $"Restarting it in {Math.Max(0.1, wait.TotalSeconds):0.#} s",
             _ when MemberProcess.WasStoppedExternally(reason) => $"Start it again with: {restartCommand}",
-            _ => $"Once that is mended, start it again with: {restartCommand}",
+            _ => $"After you fix the cause, start it again with: {restartCommand}",
         };
 
     private static void WriteLine(string line) => Console.Out.WriteLine(line);

@@ -29,7 +29,7 @@ internal static class RegisterArchiver
                 var removed = await sequence.ArchiveAsync(position, period, CancellationToken.None);
                 var overlap =
                     removed < written
-                        ? $"; {written - removed} more that it has were archived by somebody else meanwhile"
+                        ? $"; {written - removed} more in the file were already archived by another client"
                         : "";
                 return $"archived {RegisterCsvFile.FormatNumberCount(removed)} in {file}{overlap}";
             }
@@ -68,7 +68,7 @@ internal static class RegisterArchiver
 
         if (Path.Exists(file))
         {
-            throw new CommandException($"'{file}' is there already and was not changed. Choose another name.");
+            throw new CommandException($"'{file}' already exists and was not changed. Choose another name.");
         }
 
         if (!Directory.Exists(GetParentDirectory(file)))

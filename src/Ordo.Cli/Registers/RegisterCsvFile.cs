@@ -53,7 +53,7 @@ internal static class RegisterCsvFile
                 && header[0] == "number"
                 && lines.TrueForAll(line => line.Length == ColumnCount)
                 ? [.. lines.Skip(1).Select(static fields => new RegisterCsvRow(fields))]
-                : throw new CommandException($"'{file}' is no archive of a register.");
+                : throw new CommandException($"'{file}' is not a register archive.");
         }
         catch (Exception failure)
             when (failure is IOException or UnauthorizedAccessException or InvalidDataException or ArgumentException)
@@ -89,7 +89,7 @@ internal static class RegisterCsvFile
         }
         catch (MalformedLineException failure)
         {
-            throw new InvalidDataException($"Line {parser.ErrorLineNumber} has a quote that does not end.", failure);
+            throw new InvalidDataException($"Line {parser.ErrorLineNumber} has an unmatched quote.", failure);
         }
     }
 }

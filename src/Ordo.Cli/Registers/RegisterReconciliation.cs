@@ -60,9 +60,9 @@ internal sealed class RegisterReconciliation
         var description = (line.IsVoid, occurrences) switch
         {
             (true, 0) or (false, 1) => null,
-            (true, _) => $"void ({line.VoidReason}), and yet issued",
+            (true, _) => $"void ({line.VoidReason}), but issued",
             (false, 0) => line.DocumentDate.Length == 0
-                ? "not issued; given between a backup and its restore"
+                ? "not issued; allocated between a backup and its restore"
                 : "not issued",
             _ => $"issued {occurrences} times",
         };
@@ -116,7 +116,7 @@ internal sealed class RegisterReconciliation
             }
             else
             {
-                _differences.Add(new RegisterDiscrepancy(number, "", "", "issued, and never given"));
+                _differences.Add(new RegisterDiscrepancy(number, "", "", "issued, but not in the register"));
             }
         }
     }

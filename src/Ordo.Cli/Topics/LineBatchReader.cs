@@ -4,19 +4,21 @@ using Ordo.StateMachine;
 namespace Ordo.Cli.Topics;
 
 /// <summary>
-/// Whole lines out of a stream, as many at once as are there: a fast writer costs little, and a slow one is not kept.
+/// Reads the complete lines that are currently available from a stream. Fast input is thus batched, and slow input is
+/// not delayed.
 /// </summary>
 internal sealed class LineBatchReader(Stream input, int maxLines)
 {
-    private const int MaxBatchBytes = 256 * 1024; // Of several lines: what is sent at once is ordered as one command.
+    private const int MaxBatchBytes = 256 * 1024; // A batch must fit in one command.
 
-    private readonly byte[] _buffer = new byte[TopicRules.MaxMessageBytes + 2]; // The longest message and the end of its line.
+    // The buffer holds the longest message and its line ending.
+    private readonly byte[] _buffer = new byte[TopicRules.MaxMessageBytes + 2];
     private int _bufferStart;
     private int _bufferEnd;
 
     /// <summary>
-    /// The next lines with their ends, which the last one may lack; none when it is over. They hold until the next
-    /// call.
+    /// Returns the next lines with their line endings, or nothing at the end of the stream. The last line may have no
+    /// ending. The memory is valid until the next call.
     /// </summary>
     public ReadOnlyMemory<byte> ReadBatch(out int lineCount)
     {
@@ -37,7 +39,9 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
         }
     }
 
-    /// <summary>The length of the whole lines that are there, up to the limits; one line may be longer.</summary>
+    /// <summary>
+    /// Returns the length of the next batch of complete lines. A single line may exceed the byte limit.
+    /// </summary>
     private int GetCompleteLinesLength(out int lineCount)
     {
         var buffered = _buffer.AsSpan(_bufferStart, _bufferEnd - _bufferStart);
@@ -56,7 +60,7 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
         return length;
     }
 
-    /// <summary>Waits for more; false at the end.</summary>
+    /// <summary>Waits for more input. Returns false at the end of the stream.</summary>
     private bool FillBuffer()
     {
         _buffer.AsSpan(_bufferStart, _bufferEnd - _bufferStart).CopyTo(_buffer);
@@ -64,7 +68,8 @@ internal sealed class LineBatchReader(Stream input, int maxLines)
         if (_bufferEnd == _buffer.Length)
         {
             throw new CommandException(
-                $"A line is longer than {TopicRules.MaxMessageBytes} bytes, the most that a message may have. The lines before it are published."
+                $"A line is longer than {TopicRules.MaxMessageBytes} bytes, the maximum message size. The "
+                    + "lines before it are published."
             );
         }
 

@@ -5,12 +5,13 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Wal;
 
-/// <summary>One line for each segment, record and entry, each set in below what it belongs to.</summary>
+/// <summary>Prints one line for each segment, record and entry, indented below its parent.</summary>
 internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 {
     protected override void WriteSegment(ScannedSegment segment) =>
         output.WriteLine(
-            $"segment {segment.FileName}: {segment.Identity}, generation {segment.SegmentGeneration}, first record {segment.FirstRecordNumber}, "
+            $"segment {segment.FileName}: {segment.Identity}, generation {segment.SegmentGeneration}, first "
+                + $"record {segment.FirstRecordNumber}, "
                 + $"{segment.SegmentSizeBytes} bytes"
         );
 
@@ -35,7 +36,7 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
 
     protected override void WriteUnknownRecord(ScannedRecord record) =>
         output.WriteLine(
-            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that make no sense to this version"
+            $"  record {record.RecordNumber} at {record.Offset}: {record.Payload.Length} bytes that this version cannot decode"
         );
 
     protected override void WriteLogEnd(LogEndItem end)
@@ -43,16 +44,15 @@ internal sealed class TextWalPrinter(TextWriter output) : WalPrinter
         var tail = end switch
         {
             { HasPartialRecord: true } =>
-                $"; a torn record of {end.TornTailBytes} bytes follows, which the next start cuts",
-            { TornTailBytes: > 0 } =>
-                $"; {end.TornTailBytes} bytes of an earlier use follow, which the next start clears",
+                $"; a torn record of {end.TornTailBytes} bytes follows, which the next start truncates",
+            { TornTailBytes: > 0 } => $"; {end.TornTailBytes} stale bytes follow, which the next start clears",
             _ => "",
         };
         output.WriteLine($"end in {end.FileName} at {end.Offset}: record {end.NextRecordNumber} comes next{tail}");
     }
 
     protected override void WriteCorruption(LogErrorItem problem) =>
-        output.WriteLine($"damage in {problem.FileName} at {problem.Offset}");
+        output.WriteLine($"corruption in {problem.FileName} at {problem.Offset}");
 
     private static string FormatEntry(RaftEntry entry)
     {

@@ -7,9 +7,7 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Wal;
 
-/// <summary>
-/// Prints what is found in a log: it knows what records, entries and commands mean, the forms decide how they look.
-/// </summary>
+/// <summary>Decodes the records, entries and commands of a log. Subclasses define the output format.</summary>
 internal abstract partial class WalPrinter
 {
     public void Write(LogScanItem item)
@@ -43,24 +41,24 @@ internal abstract partial class WalPrinter
 
     protected abstract void WriteRecord(ScannedRecord record, LogRecord content);
 
-    /// <summary>An empty record, which says that the one before it was flushed.</summary>
+    /// <summary>Prints an empty record, which confirms that the previous record was flushed.</summary>
     protected abstract void WriteTailMarker(ScannedRecord record);
 
-    /// <summary>A whole record that makes no sense to this version.</summary>
+    /// <summary>Prints an intact record that this version cannot decode.</summary>
     protected abstract void WriteUnknownRecord(ScannedRecord record);
 
     protected abstract void WriteLogEnd(LogEndItem end);
 
-    /// <summary>The log is damaged from here on.</summary>
+    /// <summary>Prints the position at which corruption begins.</summary>
     protected abstract void WriteCorruption(LogErrorItem problem);
 
     /// <summary>
-    /// The readable form of an entry's command; null when it has none, or one that makes no sense to this version.
+    /// Decodes the command of an entry. Returns null if there is none, or this version cannot read it.
     /// </summary>
     protected static CommandEnvelope? DecodeCommand(RaftEntry entry) =>
         entry.Kind == EntryKind.Command && CommandCodec.TryRead(entry.Command.Span, out var envelope) ? envelope : null;
 
-    /// <summary>The kind of a command as a word, from its type: <c>create-sequence</c>.</summary>
+    /// <summary>Returns a name such as <c>create-sequence</c>, which is derived from the command's type.</summary>
     protected static string GetEntryKindName(RaftEntry entry, CommandEnvelope? envelope) =>
         envelope is null
             ? entry.Kind == EntryKind.NoOp
@@ -80,9 +78,7 @@ internal abstract partial class WalPrinter
 
     protected static string FormatMemberId(MemberId member) => member.IsNone ? "none" : member.ToString();
 
-    /// <summary>
-    /// The cluster's age that goes with a command, as a date in UTC; null when it says nothing of it (INVARIANTS 4).
-    /// </summary>
+    /// <summary>Formats the cluster time of a command in UTC. Returns null if the command has none.</summary>
     protected static string? FormatCommandClusterTime(CommandEnvelope envelope) =>
         envelope.ClusterTimeMs == 0
             ? null

@@ -11,9 +11,7 @@ internal sealed record IdRequestLoopOptions(
     bool PrintAsJson
 );
 
-/// <summary>
-/// Asks for ids on and on and prints them as they come; in a terminal a line below them tells how it goes.
-/// </summary>
+/// <summary>Requests and prints IDs continuously. In a terminal, it also shows a status line.</summary>
 internal sealed class IdRequestLoop(
     IdRequestLoopOptions options,
     Func<CancellationToken, Task<IdRange>> requestIds,
@@ -23,16 +21,15 @@ internal sealed class IdRequestLoop(
     TimeProvider clock
 )
 {
-    /// <summary>How often the line in a terminal is written anew.</summary>
     private static readonly TimeSpan StatusLineRefreshInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>How long ids that were asked for when the watch ended may still take.</summary>
+    /// <summary>How long to wait for a request that is still in flight when the loop is stopped.</summary>
     private static readonly TimeSpan PendingResponseTimeoutOnStop = TimeSpan.FromSeconds(1);
 
     private readonly bool _isTerminal = !Console.IsOutputRedirected && !Console.IsErrorRedirected;
     private long _lastRequestStartedAt;
 
-    /// <summary>Goes on until it is stopped, unless the first request already fails.</summary>
+    /// <summary>Runs until it is canceled. Only a failure of the first request ends the loop early.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         using var status = new ProgressLine();
@@ -50,7 +47,7 @@ internal sealed class IdRequestLoop(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Nothing was under way.
+            // No request was in flight.
         }
     }
 

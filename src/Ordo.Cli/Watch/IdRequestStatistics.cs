@@ -2,11 +2,11 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Watch;
 
-/// <summary>What a watch has seen so far.</summary>
+/// <summary>The statistics of <c>ordo next --watch</c>.</summary>
 internal sealed class IdRequestStatistics(TimeProvider clock)
 {
     /// <summary>
-    /// An answer that takes longer than this is a gap: no healthy cluster on one site needs a tenth of a second.
+    /// A slower response counts as a stall. A healthy cluster in one data center responds much faster.
     /// </summary>
     public static readonly TimeSpan SlowResponseThreshold = TimeSpan.FromMilliseconds(100);
 
@@ -22,14 +22,14 @@ internal sealed class IdRequestStatistics(TimeProvider clock)
     public long? LastId { get; private set; }
     public int SlowResponseCount { get; private set; }
     public int FailureCount { get; private set; }
-    public int UnknownOutcomeCount { get; private set; } // Requests that may have got ids that nobody has seen.
+    public int UnknownOutcomeCount { get; private set; } // These requests may have consumed IDs.
 
-    public TimeSpan LastLatency { get; private set; } // The newest answer.
+    public TimeSpan LastLatency { get; private set; }
     public TimeSpan MaxLatency { get; private set; }
     public TimeSpan MeanLatency => _responseCount == 0 ? TimeSpan.Zero : _totalLatency / _responseCount;
     public TimeSpan Elapsed => clock.GetElapsedTime(_startedAt);
 
-    /// <summary>Ids a second: of the last second, or of the whole time as long as that is shorter.</summary>
+    /// <summary>The rate over the last second, or since the start if that is shorter.</summary>
     public double RecentIdsPerSecond
     {
         get

@@ -1,9 +1,9 @@
 namespace Ordo.Cli.Watch;
 
-/// <summary>What a watch says about itself, in one line each.</summary>
+/// <summary>Formats the status line and the summary of <c>ordo next --watch</c>.</summary>
 internal static class IdRequestStatisticsFormatter
 {
-    /// <summary>The line below the newest id, cut to the width of the terminal.</summary>
+    /// <summary>Formats the status line, truncated to the width of the terminal.</summary>
     public static string FormatStatus(
         IdRequestStatistics statistics,
         string? member,
@@ -29,13 +29,14 @@ internal static class IdRequestStatisticsFormatter
         var seconds = statistics.Elapsed.TotalSeconds;
         var parts = new List<string>
         {
-            $"{statistics.IdCount} ids in {seconds:F1} s ({FormatRate(statistics.IdCount / Math.Max(seconds, 0.001))}/s)",
+            $"{statistics.IdCount} IDs in {seconds:F1} s "
+                + $"({FormatRate(statistics.IdCount / Math.Max(seconds, 0.001))}/s)",
             $"{FormatMilliseconds(statistics.MeanLatency)} each, {FormatMilliseconds(statistics.MaxLatency)} at most",
         };
         AppendProblemCounts(parts, statistics, reconnects);
         if (statistics.UnknownOutcomeCount > 0)
         {
-            parts.Add("ids may have been taken that were not printed");
+            parts.Add("some IDs may have been issued but not printed");
         }
 
         return string.Join("; ", parts);
@@ -45,7 +46,7 @@ internal static class IdRequestStatisticsFormatter
     {
         Add(
             statistics.SlowResponseCount,
-            $"{statistics.SlowResponseCount} gap{(statistics.SlowResponseCount == 1 ? "" : "s")} to {FormatMilliseconds(statistics.MaxLatency)}"
+            $"{statistics.SlowResponseCount} stall{(statistics.SlowResponseCount == 1 ? "" : "s")} up to {FormatMilliseconds(statistics.MaxLatency)}"
         );
         Add(reconnects, $"{reconnects} reconnect{(reconnects == 1 ? "" : "s")}");
         Add(statistics.FailureCount, $"{statistics.FailureCount} failed");

@@ -19,6 +19,12 @@ namespace Ordo.Client;
 /// <see cref="OrdoOutcomeUnknownException"/>. Each method says how to find out what happened.
 /// </para>
 /// </remarks>
+/// <example>
+/// <code>
+/// string token = OrdoAdmin.GenerateToken();
+/// await client.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, token);
+/// </code>
+/// </example>
 public sealed class OrdoAdmin
 {
     private const int TokenBytes = 20;
@@ -235,7 +241,9 @@ public sealed class OrdoAdmin
     /// <param name="cancellationToken">Cancels the call.</param>
     /// <returns>The size of the backup in bytes.</returns>
     /// <exception cref="OrdoRejectedException">The caller lacks the permission.</exception>
-    /// <exception cref="OrdoUnavailableException">No member answered in time, or the transfer broke off.</exception>
+    /// <exception cref="OrdoUnavailableException">
+    /// No member responded in time, or the transfer was interrupted.
+    /// </exception>
     public async Task<long> BackupAsync(
         Stream destination,
         IProgress<long>? progress = null,

@@ -3,11 +3,11 @@ using System.Globalization;
 namespace Ordo.Client.Connections;
 
 /// <summary>
-/// Where the API of a member is: <c>host:port</c>, <c>http://host:port</c> or <c>https://host:port</c>.
+/// Parses a member's API address: <c>host:port</c>, <c>http://host:port</c> or <c>https://host:port</c>.
 /// </summary>
 internal static class MemberAddress
 {
-    /// <summary>What <c>ordo up</c> starts when nothing else is asked for.</summary>
+    /// <summary>The addresses of the members that <c>ordo up</c> starts by default.</summary>
     public static readonly string[] DefaultEndpoints = ["127.0.0.1:7410", "127.0.0.1:7420", "127.0.0.1:7430"];
 
     public static bool TryParse(string? text, out Uri address)
@@ -20,12 +20,12 @@ internal static class MemberAddress
     }
 
     /// <summary>
-    /// The other members' addresses come without a scheme: they speak what the member that told them speaks.
+    /// Parses a discovered address. It has no scheme, so it inherits the scheme of the member that reported it.
     /// </summary>
     public static bool TryParse(string text, Uri sourceAddress, out Uri address) =>
         TryParse($"{sourceAddress.Scheme}://{text}", out address);
 
-    // The scheme's default port would be taken without a word, and no member listens there.
+    // Without this check, a missing port would silently become 80 or 443, which is rarely a member's port.
     private static bool HasExplicitPort(string url, Uri uri) =>
         url.TrimEnd('/').EndsWith($":{uri.Port.ToString(CultureInfo.InvariantCulture)}", StringComparison.Ordinal);
 }

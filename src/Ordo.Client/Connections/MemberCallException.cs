@@ -3,7 +3,7 @@ using Grpc.Core;
 
 namespace Ordo.Client.Connections;
 
-/// <summary>A call that did not end well: what the member said, or what became of the connection.</summary>
+/// <summary>One failed attempt of a call. The member replied with an error, or the connection failed.</summary>
 internal sealed class MemberCallException(StatusCode statusCode, string detail, Exception? innerException = null)
     : Exception(detail, innerException)
 {
@@ -13,7 +13,7 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
 
     public StatusCode StatusCode { get; } = statusCode;
 
-    /// <summary>The member's word for programs; empty where the status is no member's.</summary>
+    /// <summary>The member's error code, or an empty string if the error came from the transport.</summary>
     public string ReasonCode { get; } = "";
 
     /// <summary>Whether the member did not accept the client's credentials.</summary>
@@ -21,15 +21,15 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
         StatusCode == StatusCode.Unauthenticated
         || ReasonCode == ErrorTable.Get(OrdoErrorCode.TooManyAuthenticationFailures).WireCode;
 
-    /// <summary>Whether a connection took the request: before that no member can have done it.</summary>
+    /// <summary>Whether any of the request may have been sent. If not, no member can have executed it.</summary>
     public bool WasRequestSent { get; init; } = true;
 
     /// <summary>
-    /// Whether the two sides do not agree in TLS; a handshake that breaks off is none of it: the member may have died.
+    /// Whether TLS negotiation failed. An interrupted handshake does not count, because the member may have crashed.
     /// </summary>
     public bool IsTlsFailure => GetInnerExceptions().Any(cause => cause is AuthenticationException);
 
-    /// <summary>Whether the member refused the stream unread (RFC 9113, section 8.7).</summary>
+    /// <summary>Whether the member reset the stream without processing it (RFC 9113, section 8.7).</summary>
     public bool IsHttp2RefusedStream =>
         GetInnerExceptions().Any(cause => cause is HttpProtocolException { ErrorCode: 7 });
 
@@ -45,9 +45,9 @@ internal sealed class MemberCallException(StatusCode statusCode, string detail, 
         status.DebugException?.GetBaseException() switch
         {
             null => status.Detail,
-            TimeoutException => "no connection within the time for it.",
+            TimeoutException => "The connection attempt timed out.",
             ObjectDisposedException or HttpIOException { HttpRequestError: HttpRequestError.ResponseEnded } =>
-                "the connection ended at once; see that an API port of gRPC over HTTP/2 listens there.",
+                "The connection closed unexpectedly. Check that the address is a member's API port (gRPC over HTTP/2).",
             var rootCause => rootCause.Message,
         };
 }

@@ -88,9 +88,9 @@ internal sealed class MemberChannel : IDisposable
     /// <summary>Closes the connection, which aborts its calls.</summary>
     public void Dispose() => _connection.Dispose();
 
-    /// <summary>Another call has just closed the connection, so this call has sent nothing.</summary>
+    /// <summary>Creates the error for a call that sent nothing because another call closed the connection.</summary>
     private static MemberCallException CreateClosedException(ObjectDisposedException cause) =>
-        new(StatusCode.Unavailable, "its connection was closed.", cause) { WasRequestSent = false };
+        new(StatusCode.Unavailable, "The connection was closed.", cause) { WasRequestSent = false };
 }
 
 /// <summary>Starts one unary rpc on a channel.</summary>

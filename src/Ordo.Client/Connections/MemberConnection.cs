@@ -1,10 +1,10 @@
 namespace Ordo.Client.Connections;
 
-/// <summary>The member that a client uses now, and whether it is of use. Safe for any number of threads.</summary>
+/// <summary>The client's current connection, and the recent health of its member. It is thread-safe.</summary>
 internal sealed class MemberConnection(Uri address, MemberChannel channel)
 {
-    // So many refusals in a row over so long a time, without an outcome for anybody: a busy member is free again
-    // sooner.
+    // The client fails over only when consecutive "unavailable" replies reach both thresholds. A member that is merely
+    // busy recovers sooner.
     private const int UnavailableResponseThreshold = 3;
     private static readonly TimeSpan UnavailableDurationThreshold = TimeSpan.FromMilliseconds(100);
 
@@ -16,9 +16,8 @@ internal sealed class MemberConnection(Uri address, MemberChannel channel)
     public Uri Address { get; } = address;
     public MemberChannel Channel { get; } = channel;
 
-    /// <summary>
-    /// Notes that the member gave somebody an outcome; true when it is the first one, or ends refusals.
-    /// </summary>
+    /// <summary>Records that the member has processed a request.</summary>
+    /// <returns>True for the first success on the connection, and for the first after an "unavailable" reply.</returns>
     public bool RecordSuccess()
     {
         if (_hasAnyCallSucceeded && _consecutiveUnavailableCount == 0)
@@ -34,9 +33,7 @@ internal sealed class MemberConnection(Uri address, MemberChannel channel)
         }
     }
 
-    /// <summary>
-    /// Notes that the member did not do what it was asked; true when it does nothing for anybody, and is to be left.
-    /// </summary>
+    /// <summary>Records an "unavailable" reply, and returns whether the client should fail over.</summary>
     public bool RecordUnavailableAndCheckThreshold(TimeSpan now)
     {
         lock (_lock)

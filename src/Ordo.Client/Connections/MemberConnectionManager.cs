@@ -131,7 +131,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     }
 
     /// <summary>Opens a channel to a member, without checking its cluster. The caller disposes of it.</summary>
-    public MemberChannel OpenChannel(Uri address) => new(_transport.Connect(address), _settings.Clock);
+    private MemberChannel OpenChannel(Uri address) => new(_transport.Connect(address), _settings.Clock);
 
     /// <summary>Closes a failed connection. Further reports about the same connection are ignored.</summary>
     public void ReportFailureAndDisconnect(MemberConnection connection, string reason)
@@ -173,7 +173,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             _transport.SupportsFailover && connection.RecordUnavailableAndCheckThreshold(_settings.ElapsedSinceCreation)
         )
         {
-            ReportFailureAndDisconnect(connection, "it has been unavailable for several requests.");
+            ReportFailureAndDisconnect(connection, "The member has been unavailable for several requests.");
         }
     }
 
@@ -339,7 +339,7 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         if (!Guid.TryParse(description.ClusterId, out var clusterId))
         {
             BootstrappingDescribeReply = description;
-            return "its cluster is not formed yet.";
+            return "The member's cluster has not been bootstrapped yet.";
         }
 
         if (_expectedClusterId is null)
@@ -362,7 +362,8 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
             {
                 ClusterMismatchError ??= new OrdoRejectedException(
                     OrdoErrorCode.ClusterMismatch,
-                    $"{exclusionReason} List the members of the intended cluster. If it was restored, restart this application."
+                    $"{exclusionReason} List the members of the intended cluster. "
+                        + "If it was restored, restart this application."
                 );
             }
         }
@@ -394,7 +395,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
         {
             ClusterMismatchError = new OrdoRejectedException(
                 OrdoErrorCode.ClusterMismatch,
-                $"The endpoints belong to several clusters: {FormatAddress(address)} to {clusterId}, {FormatAddress(foreignMembers[0].Address)} to {foreignMembers[0].ClusterId}. List the members of one, or set ClusterId."
+                $"The endpoints belong to several clusters: {FormatAddress(address)} to {clusterId}, "
+                    + $"{FormatAddress(foreignMembers[0].Address)} to {foreignMembers[0].ClusterId}. "
+                    + "List the members of one, or set ClusterId."
             );
         }
     }
@@ -458,7 +461,9 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
                     ? new OrdoRejectedException(OrdoErrorCode.Unauthenticated, LastFailureMessage)
                 : _memberSelector.AreAllMembersUntrusted
                     ? new OrdoUnavailableException(
-                        $"No member is trusted: a certificate must be for its member's address and have a root that this machine trusts (SSL_CERT_FILE names a file of roots). Last: {LastFailureMessage}"
+                        "TLS failed with every member. Check that each certificate matches its member's address and "
+                            + "is signed by a trusted CA (SSL_CERT_FILE names a file of CAs). "
+                            + $"Last error: {LastFailureMessage}"
                     )
                 : null;
         }
@@ -474,12 +479,12 @@ internal sealed partial class MemberConnectionManager : IAsyncDisposable
     [LoggerMessage(EventId = 1, Level = LogLevel.Information, Message = "Connected to member {Member} at {Address}.")]
     private partial void LogConnected(int member, string address);
 
-    [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "Lost {Address}: {Reason}")]
+    [LoggerMessage(EventId = 2, Level = LogLevel.Warning, Message = "Disconnected from {Address}: {Reason}")]
     private partial void LogConnectionLost(string address, string reason);
 
     [LoggerMessage(EventId = 3, Level = LogLevel.Debug, Message = "Cannot use {Address}: {Reason}")]
     private partial void LogUnreachable(string address, string reason);
 
-    [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "A listed member is not used: {Reason}")]
+    [LoggerMessage(EventId = 4, Level = LogLevel.Error, Message = "Ignoring a member of another cluster. {Reason}")]
     private partial void LogClusterMismatch(string reason);
 }

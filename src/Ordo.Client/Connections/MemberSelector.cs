@@ -1,30 +1,30 @@
 namespace Ordo.Client.Connections;
 
-/// <summary>The members that a client knows, which one it tries next, and when. Not safe for several threads.</summary>
+/// <summary>Chooses which member the client connects to next, and when. It is not thread-safe.</summary>
 /// <remarks>
-/// Waits are random below a bound that doubles: clients who lost the same member do not come back together.
+/// It uses exponential backoff with jitter, so that clients that lost the same member do not reconnect together.
 /// </remarks>
 internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
 {
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromMilliseconds(20);
 
-    // In a row: behind a name that stands for several members, one of them may have a certificate of its own.
+    // One failure is not conclusive. A host name can lead to several members, of which only one has a bad certificate.
     private const int TrustFailureThreshold = 3;
 
-    // After a lost connection: all clients of a member that died see it in the same instant.
+    // All clients of a crashed member lose their connections at the same time. This spreads out their reconnections.
     private static readonly TimeSpan MaxReconnectJitter = TimeSpan.FromMilliseconds(20);
 
     private readonly Dictionary<Uri, MemberHealth> _healthByAddress = [];
     private TimeSpan _reconnectNotBefore;
 
-    /// <summary>Why no member can be used any more, in one sentence; null while one can.</summary>
+    /// <summary>The reason for one exclusion if all members are excluded. Otherwise, null.</summary>
     public string? AllMembersExcludedReason =>
         _healthByAddress.Count > 0 && _healthByAddress.Values.All(entry => entry.ExclusionReason is not null)
             ? _healthByAddress.Values.First().ExclusionReason
             : null;
 
     /// <summary>
-    /// Whether the last attempts at all usable members ended in TLS: that does not pass while a caller waits.
+    /// Whether TLS or authentication keeps failing at every member that is not excluded. Waiting is unlikely to help.
     /// </summary>
     public bool AreAllMembersUntrusted =>
         _healthByAddress
@@ -35,7 +35,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
 
     public void AddMember(Uri address) => _healthByAddress.TryAdd(address, new MemberHealth());
 
-    /// <summary>The member to try next and how long to wait before that; null when none may be used.</summary>
+    /// <summary>Returns the next member to try and the delay before trying it, or null if all are excluded.</summary>
     public (Uri Address, TimeSpan Delay)? SelectNext(TimeSpan now)
     {
         Uri? best = null;
@@ -50,7 +50,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
                 continue;
             }
 
-            // Among those that are free now each is as likely: many clients spread over the members.
+            // Break ties uniformly at random (reservoir sampling), so that clients spread over the members.
             tieCount = availableAt < earliest ? 1 : tieCount + 1;
             if (tieCount == 1 || random.Next(tieCount) == 0)
             {
@@ -62,7 +62,8 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     }
 
     /// <summary>
-    /// The member gave somebody an outcome. That it takes connections is not enough: it may do nothing else.
+    /// Resets the backoff after a member has processed a request. A successful connection is not enough, because a
+    /// member without a quorum also accepts connections.
     /// </summary>
     public void RecordSuccess(Uri address)
     {
@@ -72,7 +73,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
     }
 
     /// <summary>
-    /// The connection to the member was lost or given up: no member is tried before a short random rest.
+    /// Records a lost or abandoned connection, and delays the next attempt on any member by a short random time.
     /// </summary>
     public void RecordDisconnect(Uri address, TimeSpan now)
     {
@@ -80,7 +81,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
         RecordFailure(address, _reconnectNotBefore);
     }
 
-    /// <summary>The member could not be reached, or left requests without an answer.</summary>
+    /// <summary>Increases the backoff of a member that was unreachable or did not respond.</summary>
     public void RecordFailure(Uri address, TimeSpan now, bool isUntrusted = false)
     {
         var entry = _healthByAddress[address];
@@ -90,7 +91,7 @@ internal sealed class MemberSelector(Random random, TimeSpan maxBackoff)
         entry.ConsecutiveTrustFailures = isUntrusted ? entry.ConsecutiveTrustFailures + 1 : 0;
     }
 
-    /// <summary>The member belongs to another cluster: it is never used again.</summary>
+    /// <summary>Permanently excludes a member that belongs to another cluster.</summary>
     public void ExcludeMember(Uri address, string reason) => _healthByAddress[address].ExclusionReason = reason;
 
     private sealed class MemberHealth

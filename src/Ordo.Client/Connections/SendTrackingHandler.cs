@@ -3,13 +3,14 @@ using System.Net;
 namespace Ordo.Client.Connections;
 
 /// <summary>
-/// Notes what gRPC does not tell: whether a connection took a call's request, so that a member may have seen it.
+/// Tracks whether a request was written to the connection, which gRPC does not report. A request that was never written
+/// had no effect, so it is safe to retry.
 /// </summary>
 internal sealed class SendTrackingHandler(HttpMessageHandler innerHandler) : DelegatingHandler(innerHandler)
 {
     private static readonly AsyncLocal<SendTracker?> CurrentTracker = new();
 
-    /// <summary>Begins the note of the call that is made next in this method.</summary>
+    /// <summary>Starts tracking the next call in the caller's asynchronous flow.</summary>
     public static SendTracker BeginTracking() => CurrentTracker.Value = new SendTracker();
 
     protected override Task<HttpResponseMessage> SendAsync(
@@ -32,11 +33,11 @@ internal sealed class SendTrackingHandler(HttpMessageHandler innerHandler) : Del
 
         private int _state;
 
-        /// <summary>Ends the call, and says whether its request was taken; from here on it is not.</summary>
+        /// <summary>Returns whether the request was sent, and prevents it from being sent later.</summary>
         public bool CompleteAndCheckIfSent() =>
             Interlocked.CompareExchange(ref _state, CompletedState, comparand: 0) == SentState;
 
-        /// <summary>Notes that a connection takes the request; false when the call has ended before.</summary>
+        /// <summary>Marks the request as sent. Returns false if the call has ended and must not be sent.</summary>
         public bool TryMarkSent() => Interlocked.CompareExchange(ref _state, SentState, comparand: 0) != CompletedState;
     }
 

@@ -4,22 +4,23 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Connections;
 
 /// <summary>
-/// Writes that are rare: one at a time in a session of their own, so that each is done once however often it is sent.
+/// Sends infrequent writes, such as creating a sequence, one at a time in a dedicated client session. The session
+/// ensures that each write takes effect at most once, however often it is retried.
 /// </summary>
 /// <param name="sessionless">Sends the writes instead, if the client does not use sessions.</param>
-#pragma warning disable CA1001 // The semaphore holds nothing to give back: nobody asks it for a wait handle.
+#pragma warning disable CA1001 // The semaphore needs no disposal, because its wait handle is never created.
 internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessWriteInvoker? sessionless = null)
 #pragma warning restore CA1001
 {
     private readonly SemaphoreSlim _writeLock = new(1);
     private ulong _lastRequestNumber;
 
-    /// <summary>The session, to end it; 0 when there is none.</summary>
+    /// <summary>The ID of the session, or 0 if none is open.</summary>
     public ulong SessionId { get; private set; }
 
     /// <exception cref="OrdoRejectedException">The write was rejected and changed nothing.</exception>
-    /// <exception cref="OrdoUnavailableException">It was not done.</exception>
-    /// <exception cref="OrdoOutcomeUnknownException">It may have been done.</exception>
+    /// <exception cref="OrdoUnavailableException">The write had no effect, and a retry may succeed.</exception>
+    /// <exception cref="OrdoOutcomeUnknownException">The write may have taken effect.</exception>
     public async Task<TReply> InvokeWriteAsync<TRequest, TReply>(
         UnaryRpc<TRequest, TReply> method,
         TRequest request,
@@ -58,20 +59,21 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
                 }
                 catch (SessionEndedException) when (!attempts.IsOutcomeUnknown)
                 {
-                    SessionId = 0; // Idle for a day: the write was not done, and a new session is free to do it.
+                    // The session has expired and no attempt took effect, so a retry in a new session is safe.
+                    SessionId = 0;
                 }
                 catch (SessionEndedException)
                 {
                     SessionId = 0;
                     throw new OrdoOutcomeUnknownException(
-                        "The session of the request ended while its outcome was not known: it may have been done."
+                        "The client session ended before a result arrived. The request may have taken effect."
                     );
                 }
                 catch (OrdoException failure)
                     when (failure is OrdoUnavailableException or OrdoRejectedException && attempts.IsOutcomeUnknown)
                 {
                     throw new OrdoOutcomeUnknownException(
-                        $"The outcome was not seen: it may have been done. {failure.Message}",
+                        $"No result arrived, so the request may have taken effect. {failure.Message}",
                         failure
                     );
                 }
@@ -104,7 +106,7 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
 
     private sealed class WriteOutcomeTracker
     {
-        /// <summary>Whether a failed attempt may have done the write.</summary>
+        /// <summary>Whether a failed attempt may have taken effect.</summary>
         public bool IsOutcomeUnknown { get; private set; }
 
         public void RecordFailureOrThrow(MemberCallException failure)
@@ -116,15 +118,17 @@ internal sealed class SessionWriteInvoker(UnaryCallInvoker invoker, SessionlessW
 
             if (failure.ReasonCode == ProtocolMapper.ResponseDiscardedReasonCode)
             {
-                // Ends the call: the cluster never will have the answer again.
+                // A retry cannot recover a discarded response.
                 throw new OrdoOutcomeUnknownException(
-                    "The cluster no longer has the answer of the request: it may have been done."
+                    "The cluster no longer stores the response to the request. The request may have taken effect."
                 );
             }
 
             if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
             {
-                IsOutcomeUnknown &= !ProtocolMapper.IsRejectionStoredInSession(rejection.ErrorCode); // One that is kept answers every attempt, any other one only this.
+                // A rejection that the session stores is the result of all attempts. Any other rejection says nothing
+                // about the earlier attempts.
+                IsOutcomeUnknown &= !ProtocolMapper.IsRejectionStoredInSession(rejection.ErrorCode);
             }
             else
             {

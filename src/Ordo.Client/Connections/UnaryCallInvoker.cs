@@ -115,7 +115,7 @@ internal sealed class UnaryCallInvoker(
             }
 
             cancellationToken.ThrowIfCancellationRequested();
-            throw new OrdoUnavailableException("The client was closed before the call had an outcome.", canceled);
+            throw new OrdoUnavailableException("The client was closed before the call completed.", canceled);
         }
     }
 
@@ -226,7 +226,7 @@ internal sealed class UnaryCallInvoker(
             {
                 // A member's explanation, such as a lost quorum, helps more than a later connection error.
                 throw new OrdoUnavailableException(
-                    $"No member completed the call {WithinTimeoutPhrase}. Last: {lastMemberError}",
+                    $"No member completed the call {WithinTimeoutPhrase}. Last error: {lastMemberError}",
                     failure
                 );
             }
@@ -256,7 +256,18 @@ internal sealed class UnaryCallInvoker(
             {
                 wasSent |= failure.WasRequestSent;
                 lastMemberError = failure.ReasonCode.Length > 0 ? failure.Message : lastMemberError;
-                onFailure(failure);
+                try
+                {
+                    onFailure(failure);
+                }
+                catch (OrdoOutcomeUnknownException)
+                {
+                    // This write cannot be retried, but later calls must still fail over. Its attempt may have
+                    // lasted for the whole call timeout, so compare with the stall timeout to detect a hung member.
+                    ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout < settings.StallTimeout);
+                    throw;
+                }
+
                 if (ProtocolMapper.ToRejectedExceptionOrNull(failure) is { } rejection)
                 {
                     ReportSuccessUnlessLocalRead(connection, request);
@@ -287,7 +298,7 @@ internal sealed class UnaryCallInvoker(
         if (!settings.RetryPolicy.AllowsRetry(retryCount, remaining))
         {
             throw new OrdoUnavailableException(
-                $"No member completed the call {WithinTimeoutPhrase}. Last: {failure.Message}",
+                $"No member completed the call {WithinTimeoutPhrase}. Last error: {failure.Message}",
                 failure
             );
         }
@@ -314,13 +325,13 @@ internal sealed class UnaryCallInvoker(
         if (remaining == TimeSpan.Zero)
         {
             throw new OrdoUnavailableException(
-                $"No member answered {WithinTimeoutPhrase}. Last: {connections.LastFailureMessage}"
+                $"No member responded {WithinTimeoutPhrase}. Last error: {connections.LastFailureMessage}"
             );
         }
 
         if (!waitForReady && !connections.IsConnectedOrCanTrySoon)
         {
-            throw new OrdoUnavailableException($"No member answers. Last: {connections.LastFailureMessage}");
+            throw new OrdoUnavailableException($"No member is available. Last error: {connections.LastFailureMessage}");
         }
 
         try

@@ -8,14 +8,22 @@ using Ordo.Client.Hosting;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Ordo's client in a host's services.</summary>
+/// <summary>Registers Ordo clients, replicas and health checks for dependency injection.</summary>
 public static class OrdoClientServiceCollectionExtensions
 {
     /// <summary>
-    /// Adds one <see cref="IOrdoClient"/> for the program, with the options of the configuration's section <c>Ordo</c>.
+    /// Adds a singleton <see cref="IOrdoClient"/> that reads its options from the configuration section <c>Ordo</c>.
     /// </summary>
-    /// <remarks>Wrong options stop the host at its start, with key, value and what is allowed.</remarks>
-    /// <param name="configure">Changes the options after the configuration; null for nothing.</param>
+    /// <remarks>If an option is invalid, the host fails to start with a message that names the option.</remarks>
+    /// <param name="services">The application's services.</param>
+    /// <param name="configure">A callback that overrides the configured options, or null.</param>
+    /// <returns>The same services, for chaining.</returns>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddOrdoClient(options => options.Endpoints = ["ordo-1:7410", "ordo-2:7410"]);
+    /// builder.Services.AddHealthChecks().AddOrdo();
+    /// </code>
+    /// </example>
     public static IServiceCollection AddOrdoClient(
         this IServiceCollection services,
         Action<OrdoClientOptions>? configure = null
@@ -27,10 +35,15 @@ public static class OrdoClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a client of one cluster out of several as a keyed service, with the options of <c>Ordo:{serviceKey}</c>.
+    /// Adds a keyed <see cref="IOrdoClient"/>, for an application that uses several clusters.
     /// </summary>
-    /// <param name="serviceKey">The name of the cluster in this program.</param>
-    /// <param name="configure">Changes the options after the configuration; null for nothing.</param>
+    /// <param name="services">The application's services.</param>
+    /// <param name="serviceKey">
+    /// The service key. The client reads its options from the configuration section <c>Ordo:{serviceKey}</c>.
+    /// </param>
+    /// <param name="configure">A callback that overrides the configured options, or null.</param>
+    /// <returns>The same services, for chaining.</returns>
+    /// <exception cref="ArgumentException">The service key is null or empty.</exception>
     public static IServiceCollection AddKeyedOrdoClient(
         this IServiceCollection services,
         string serviceKey,
@@ -44,7 +57,7 @@ public static class OrdoClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds an <see cref="IReplica{TState}"/>: a state of your own that is the same in every process that adds it.
+    /// Adds an <see cref="IReplica{TState}"/>, which replicates an application's state across processes.
     /// </summary>
     /// <remarks>
     /// It needs <c>AddOrdoClient()</c> or <c>AddOrdoMember()</c>. The start of the host waits for the replica to join,
@@ -52,9 +65,18 @@ public static class OrdoClientServiceCollectionExtensions
     /// cluster rejects the replica within that time. An application that has health checks gets one named
     /// <c>ordo-replica-{topic}</c>, which fails while the replica has not joined or is stuck.
     /// </remarks>
-    /// <param name="topic">The topic that its commands travel on, which nothing else should use.</param>
-    /// <param name="options">Null for the defaults.</param>
-    /// <typeparam name="TState">The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>.</typeparam>
+    /// <param name="services">The application's services.</param>
+    /// <param name="topic">The topic that stores the commands. Do not use it for anything else.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <typeparam name="TState">
+    /// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>.
+    /// </typeparam>
+    /// <returns>The same services, for chaining.</returns>
+    /// <example>
+    /// <code>
+    /// builder.Services.AddOrdoClient().AddReplica&lt;Counter&gt;("counter");
+    /// </code>
+    /// </example>
     public static IServiceCollection AddReplica<TState>(
         this IServiceCollection services,
         string topic,
@@ -64,6 +86,7 @@ public static class OrdoClientServiceCollectionExtensions
 
     /// <summary>Adds an <see cref="IReplica{TState}"/> that saves its checkpoints with your own serializer.</summary>
     /// <inheritdoc cref="AddReplica{TState}(IServiceCollection, string, ReplicaOptions?)" path="/remarks"/>
+    /// <param name="services">The application's services.</param>
     /// <param name="topic">The topic of the state, which nothing else should use.</param>
     /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -82,11 +105,15 @@ public static class OrdoClientServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Adds a check that is healthy while a member answers the program's client and knows a leader, and while no
-    /// replica of that client is stuck.
+    /// Adds a health check for the client. It passes while a member responds and reports a leader or a healthy etcd
+    /// backend, and no replica of the client is stuck.
     /// </summary>
-    /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>; null for the one without.</param>
-    /// <param name="failureStatus">What a failure counts as; null for unhealthy.</param>
+    /// <param name="builder">The application's health checks.</param>
+    /// <param name="name">The name of the health check.</param>
+    /// <param name="serviceKey">The key of the <see cref="IOrdoClient"/>, or null for the default client.</param>
+    /// <param name="failureStatus">The status to report on failure, or null for unhealthy.</param>
+    /// <param name="tags">Tags for filtering health checks, or null.</param>
+    /// <returns>The same builder, for chaining.</returns>
     public static IHealthChecksBuilder AddOrdo(
         this IHealthChecksBuilder builder,
         string name = "ordo",

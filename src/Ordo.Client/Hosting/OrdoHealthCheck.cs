@@ -4,7 +4,7 @@ using Ordo.Client.Requests;
 namespace Ordo.Client.Hosting;
 
 /// <summary>
-/// Healthy while a member knows a leader or has a healthy backend, and no replica of the client is stuck.
+/// Checks that a member reports a leader or a healthy backend, and that no replica of the client is stuck.
 /// </summary>
 internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
 {
@@ -26,24 +26,27 @@ internal sealed class OrdoHealthCheck(IOrdoClient client) : IHealthCheck
     {
         try
         {
-            var cluster = client is OrdoClient grpcClient // Who asks for health does not wait for it.
+            // A health check must report an outage immediately instead of retrying until the timeout.
+            var cluster = client is OrdoClient grpcClient
                 ? ProtocolMapper.ToClusterInfo(
                     await grpcClient.UnaryInvoker.DescribeClusterFailFastAsync(cancellationToken).ConfigureAwait(false)
                 )
                 : await client.DescribeClusterAsync(cancellationToken).ConfigureAwait(false);
             if (cluster is { LeaderId: null, Backend: { Endpoints.Count: > 0 } backend })
             {
-                var description = $"Member {cluster.RespondingMemberId} answers; the log is in {backend.Name}.";
+                var description = $"Connected to member {cluster.RespondingMemberId}. The backend is {backend.Name}.";
                 return backend.IsHealthy
                     ? HealthCheckResult.Healthy(description)
                     : new HealthCheckResult(context.Registration.FailureStatus, $"{description} {backend.Detail}");
             }
 
             return cluster.LeaderId is { } leader
-                ? HealthCheckResult.Healthy($"Member {cluster.RespondingMemberId} answers; member {leader} leads.")
+                ? HealthCheckResult.Healthy(
+                    $"Connected to member {cluster.RespondingMemberId}. The leader is member {leader}."
+                )
                 : new HealthCheckResult(
                     context.Registration.FailureStatus,
-                    $"Member {cluster.RespondingMemberId} answers, and knows no leader."
+                    $"Member {cluster.RespondingMemberId} has no leader. Check that a quorum of members is running."
                 );
         }
         catch (OrdoException failure)

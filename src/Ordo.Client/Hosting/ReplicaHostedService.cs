@@ -64,7 +64,8 @@ internal sealed partial class ReplicaHostedService<TState>(Replica<TState> repli
             catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
             {
                 _joinCompletionSource.TrySetException(failure);
-                _ = _joinCompletionSource.Task.Exception; // After the timeout, only the log and the health check report it.
+                // Mark the exception as observed. After the timeout, only the log and the health check report it.
+                _ = _joinCompletionSource.Task.Exception;
             }
 
             await Task.Delay(JoinRetryInterval, cancellationToken).ConfigureAwait(false);

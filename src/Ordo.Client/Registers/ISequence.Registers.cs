@@ -27,7 +27,7 @@ public partial interface ISequence
     /// The register, period or number does not exist, or entries were archived during the read.
     /// </exception>
     /// <exception cref="OrdoUnavailableException">
-    /// No member answered in time, or the read broke off. Start again, because it cannot be resumed.
+    /// No member responded in time, or the read was interrupted. Start again, because it cannot be resumed.
     /// </exception>
     IAsyncEnumerable<RegisterEntryPage> ReadRegisterAsync(
         RegisterFilter? filter = null,

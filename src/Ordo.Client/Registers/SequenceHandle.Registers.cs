@@ -22,7 +22,7 @@ internal sealed partial class SequenceHandle
                 {
                     Name = Name,
                     Key = idempotencyKey,
-                    Level = (Protocol.V1.ReadLevel)readLevel,
+                    Level = ProtocolMapper.ToProtoLevel(readLevel),
                 },
                 cancellationToken
             )
@@ -44,7 +44,7 @@ internal sealed partial class SequenceHandle
             FromDate = filter?.FromDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
             ToDate = filter?.ToDate?.ToString("O", CultureInfo.InvariantCulture) ?? "",
             Number = filter?.Number ?? "",
-            Level = (Protocol.V1.ReadLevel)readLevel,
+            Level = ProtocolMapper.ToProtoLevel(readLevel),
         };
         if (filter?.ToId is { } toId)
         {

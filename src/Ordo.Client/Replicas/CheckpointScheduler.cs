@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 namespace Ordo.Client;
 
 /// <summary>
-/// When a replica saves the state for all: after so many commands or bytes, unless another one has just done so.
+/// Saves a checkpoint after a certain number of commands or bytes, unless another replica has already saved one.
 /// </summary>
 /// <param name="isUnderTest">
 /// Whether to checkpoint early: after each of the first commands, and then whenever the topic has grown by a tenth.
@@ -22,7 +22,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     /// <summary>Why the state could not be saved at the last attempt, or null if it could.</summary>
     public Exception? LastSaveFailure => _lastSaveFailure;
 
-    /// <summary>Creates the topic so that commands go once two checkpoints cover them, and never before.</summary>
+    /// <summary>Creates the topic with a retention that trims only commands that checkpoints cover.</summary>
     public async Task CreateTopicWithRetentionAsync(CancellationToken cancellationToken)
     {
         try
@@ -40,7 +40,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
         }
         catch (OrdoRejectedException rejection) when (rejection.ErrorCode == OrdoErrorCode.ConfigurationMismatch)
         {
-            // Somebody has set other limits, which hold.
+            // The topic already exists with another retention, which stays in effect.
         }
     }
 
@@ -55,8 +55,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     }
 
     /// <summary>
-    /// Saves the state, if no other replica has meanwhile. That it cannot be saved now is no harm: the next one will
-    /// be.
+    /// Saves a checkpoint, unless another replica has saved one meanwhile. A failure is logged and retried later.
     /// </summary>
     /// <param name="lastMessage">The last message that the state covers.</param>
     /// <param name="encode">Creates a verified checkpoint, or throws.</param>
@@ -114,7 +113,7 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
             _ => failure is OrdoException,
         };
 
-    /// <summary>Replicas take turns by chance: the first one whose turn it is saves for all.</summary>
+    /// <summary>Schedules the next checkpoint with jitter, so that usually only one replica saves it.</summary>
     private void ScheduleNext(long offset, long stateBytes)
     {
         (_lastCheckpointOffset, _bytesSinceCheckpoint, _stateSizeInBytes) = (offset, 0, stateBytes);
@@ -136,10 +135,6 @@ internal sealed partial class CheckpointScheduler(ITopic topic, ReplicaOptions o
     )]
     private static partial void LogCheckpointFailed(ILogger logger, Exception cause, string topic, string reason);
 
-    [LoggerMessage(
-        EventId = 14,
-        Level = LogLevel.Warning,
-        Message = "The state of {Topic} was not saved, and will be later: {Reason}"
-    )]
+    [LoggerMessage(EventId = 14, Level = LogLevel.Warning, Message = "Postponed the checkpoint of {Topic}. {Reason}")]
     private static partial void LogCheckpointPostponed(ILogger logger, string topic, string reason);
 }

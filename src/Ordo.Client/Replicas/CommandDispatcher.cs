@@ -2,11 +2,11 @@ using System.Text.Json;
 
 namespace Ordo.Client;
 
-/// <summary>Applies commands to a state whose types are known only when the program runs.</summary>
+/// <summary>Applies commands to a state whose command and result types are known only at run time.</summary>
 internal abstract class CommandDispatcher<TState>
     where TState : class
 {
-    /// <summary>Finds the one pair of command and result that the state knows.</summary>
+    /// <summary>Creates a dispatcher for the command and result types that the state declares.</summary>
     public static CommandDispatcher<TState> Create()
     {
         var interfaces = typeof(TState)
@@ -22,12 +22,13 @@ internal abstract class CommandDispatcher<TState>
                     ])
                 )!
             : throw new ArgumentException(
-                $"{typeof(TState).Name} must implement IReplicatedState<TCommand, TResult> once, not {interfaces.Count} times; several commands can be one base type with [JsonDerivedType]."
+                $"{typeof(TState).Name} must implement IReplicatedState<TCommand, TResult> once, "
+                    + $"not {interfaces.Count} times. For several commands, use one base type with [JsonDerivedType]."
             );
     }
 
     /// <exception cref="JsonException">
-    /// The command was written by a program that this one does not understand.
+    /// The JSON does not match the command type, for example because a newer application version wrote it.
     /// </exception>
     public abstract object? DeserializeCommand(ReadOnlySpan<byte> json, JsonSerializerOptions options);
 

@@ -1,20 +1,29 @@
 namespace Ordo.Client;
 
 /// <summary>
-/// A state of your own that is the same in every process: it says how a command changes it, and that is all.
+/// An application's state that is replicated by applying the same commands in the same order in every process.
 /// </summary>
 /// <remarks>
-/// The same command must do the same everywhere: no clock, no chance, no input or output. What is not to happen is a
-/// result, not an exception: a command whose <see cref="Apply"/> throws stops every replica until somebody skips it
-/// (<see cref="ITopic.SkipAsync"/>).
+/// <see cref="Apply"/> must be deterministic, so it must not use a clock, random numbers or I/O. To reject a command,
+/// return a result that says so. An exception stops every replica at that command, until you deploy a fix or skip the
+/// command with <see cref="ITopic.SkipAsync"/>.
 /// </remarks>
-/// <typeparam name="TCommand">What can be submitted; it travels as JSON.</typeparam>
-/// <typeparam name="TResult">What the submitter gets back.</typeparam>
+/// <typeparam name="TCommand">The type of the commands, which are serialized as JSON.</typeparam>
+/// <typeparam name="TResult">The type of the result that the submitter of a command receives.</typeparam>
+/// <example>
+/// <code>
+/// public sealed class Counter : IReplicatedState&lt;int, long&gt;
+/// {
+///     public long Total { get; private set; }
+///     public long Apply(int amount) => Total += amount;
+/// }
+/// </code>
+/// </example>
 public interface IReplicatedState<in TCommand, out TResult>
 {
-    /// <summary>
-    /// Changes the state. It is called once for each command, in one order everywhere, and never during a read.
-    /// </summary>
+    /// <summary>Applies a command. It is called once for each command, in order, and never during a read.</summary>
+    /// <param name="command">A deserialized copy of the submitted command.</param>
+    /// <returns>The result for the submitter.</returns>
     TResult Apply(TCommand command);
 }
 
@@ -23,22 +32,38 @@ public interface IReplicatedState<in TCommand, out TResult>
 /// The state, which implements <see cref="IReplicatedState{TCommand, TResult}"/>. Checkpoints save all of its instance
 /// fields, including private ones, except those marked with <see cref="NonSerializedAttribute"/>.
 /// </typeparam>
+/// <example>
+/// <code>
+/// await using var counter = await client.GetTopic("counter").JoinAsync&lt;Counter&gt;();
+/// await counter.SubmitAsync(5);
+/// long total = counter.Read(state => state.Total);
+/// </code>
+/// </example>
 public interface IReplica<out TState> : IAsyncDisposable
 {
-    /// <summary>The topic that the commands travel on; its messages are the history of the state.</summary>
+    /// <summary>Gets the topic that stores the commands.</summary>
     ITopic Topic { get; }
 
-    /// <summary>The offset of the last command that this copy has applied; 0 when there was none.</summary>
+    /// <summary>Gets the offset of the last command that this replica has applied, or 0 if there is none.</summary>
     long AppliedOffset { get; }
 
     /// <summary>
-    /// Reads from this process's memory, between two commands. It may lag behind: see <see cref="SyncAsync"/>.
+    /// Reads the local state, which can be stale. Call <see cref="SyncAsync"/> first for a linearizable read.
     /// </summary>
-    /// <param name="query">Must be quick, change nothing and give back no part of the state that changes.</param>
-    /// <exception cref="OrdoUnavailableException">The replica has not joined yet.</exception>
+    /// <typeparam name="TResult">The type of the query's result.</typeparam>
+    /// <param name="query">
+    /// A short function, during which no command is applied. It must not change the state or return a mutable part of
+    /// it.
+    /// </param>
+    /// <returns>The result of the query.</returns>
+    /// <exception cref="OrdoUnavailableException">
+    /// The replica has not joined yet, or is reloading its state.
+    /// </exception>
     TResult Read<TResult>(Func<TState, TResult> query);
 
-    /// <summary>Waits until this copy covers everything that was acknowledged anywhere before the call.</summary>
+    /// <summary>Waits until this replica has applied every command that was acknowledged before the call.</summary>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <returns>A task that completes when the replica has caught up.</returns>
     /// <exception cref="OrdoRejectedException">The replica is stuck at a command, or access was denied.</exception>
     /// <exception cref="OrdoUnavailableException">No member answered in time.</exception>
     Task SyncAsync(CancellationToken cancellationToken = default);
@@ -47,6 +72,8 @@ public interface IReplica<out TState> : IAsyncDisposable
     /// Applies a command in every process, in the same order. The methods of <see cref="ReplicaExtensions"/> infer the
     /// type arguments.
     /// </summary>
+    /// <typeparam name="TCommand">The command type of the state.</typeparam>
+    /// <typeparam name="TResult">The result type of the state.</typeparam>
     /// <param name="command">The command, which is sent as JSON.</param>
     /// <param name="idempotencyKey">
     /// An idempotency key of 1 to 200 visible ASCII characters, or null. For 7 days, the same command with the same key
@@ -74,19 +101,23 @@ public interface IReplica<out TState> : IAsyncDisposable
     );
 }
 
-/// <summary>How to change a replicated state, and how to join one.</summary>
+/// <summary>Provides methods that create replicas and submit commands to them.</summary>
 public static class ReplicaExtensions
 {
-    /// <summary>
-    /// Has a command applied in every process, in one order, and gives back what applying it here returned.
-    /// </summary>
+    /// <summary>Applies a command in every process, in the same order, without an idempotency key.</summary>
+    /// <typeparam name="TCommand">The command type of the state.</typeparam>
+    /// <typeparam name="TResult">The result type of the state.</typeparam>
+    /// <param name="replica">The local replica.</param>
+    /// <param name="command">The command, which is sent as JSON.</param>
+    /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
+    /// <returns>The result of applying the command to the local replica.</returns>
     /// <exception cref="ArgumentException">The command's JSON would lose data.</exception>
     /// <exception cref="OrdoRejectedException">
     /// The call was rejected and changed nothing. For example, the replica is stuck.
     /// </exception>
-    /// <exception cref="OrdoUnavailableException">It was not applied anywhere, and never will be.</exception>
+    /// <exception cref="OrdoUnavailableException">The call changed nothing, and it is safe to retry.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">
-    /// It may have been applied, or may still be: the outcome was not seen in time.
+    /// The command may have been applied, or may still be. A retry could apply it twice.
     /// </exception>
     public static Task<TResult> SubmitAsync<TCommand, TResult>(
         this IReplica<IReplicatedState<TCommand, TResult>> replica,
@@ -95,6 +126,10 @@ public static class ReplicaExtensions
     ) => SubmitAsync(replica, command, idempotencyKey: null, cancellationToken);
 
     /// <summary>Applies a command in every process, and only once for each idempotency key.</summary>
+    /// <param name="replica">The local replica.</param>
+    /// <param name="command">The command, which is sent as JSON.</param>
+    /// <param name="idempotencyKey">A key of 1 to 200 visible ASCII characters, or null. It is kept for 7 days.</param>
+    /// <param name="cancellationToken">Ends the wait. The command may still be applied.</param>
     /// <inheritdoc cref="IReplica{TState}.SubmitAsync"/>
     public static Task<TResult> SubmitAsync<TCommand, TResult>(
         this IReplica<IReplicatedState<TCommand, TResult>> replica,
@@ -108,16 +143,20 @@ public static class ReplicaExtensions
     }
 
     /// <summary>
-    /// Joins the state that a topic replicates: loads what there is, and keeps up from then on until it is disposed.
+    /// Creates a replica of the state that a topic stores, and waits until it has caught up.
     /// </summary>
-    /// <remarks>In a program with dependency injection <c>AddReplica</c> does it at the start.</remarks>
-    /// <param name="topic">The topic of its own that the state has; it is created when there is none.</param>
-    /// <param name="options">Null for the defaults.</param>
-    /// <param name="cancellationToken">Ends the wait for the state of now.</param>
+    /// <remarks>With dependency injection, use <c>AddReplica</c>, which joins when the host starts.</remarks>
+    /// <typeparam name="TState">The type of the replicated state.</typeparam>
+    /// <param name="topic">The topic of the state. It is created if it does not exist.</param>
+    /// <param name="options">The options, or null for the defaults.</param>
+    /// <param name="cancellationToken">Ends the wait for the current state.</param>
+    /// <returns>The replica, which keeps up with the topic until it is disposed.</returns>
     /// <exception cref="ArgumentException">
-    /// The state cannot be saved, or it does not implement <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
-    /// The message names the field or property at fault.
+    /// An option is outside its limits, the state cannot be saved, or it does not implement
+    /// <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
     /// </exception>
+    /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
+    /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
     public static Task<IReplica<TState>> JoinAsync<TState>(
         this ITopic topic,
         ReplicaOptions? options = null,
@@ -126,6 +165,7 @@ public static class ReplicaExtensions
         where TState : class, new() => JoinCoreAsync<TState>(topic, serializer: null, options, cancellationToken);
 
     /// <summary>Joins the state that a topic replicates, and saves its checkpoints with your own serializer.</summary>
+    /// <typeparam name="TState">The type of the replicated state.</typeparam>
     /// <param name="topic">The topic of the state. It is created if it does not exist.</param>
     /// <param name="serializer">Converts the state to and from the bytes of a checkpoint.</param>
     /// <param name="options">The options, or null for the defaults.</param>
@@ -135,6 +175,8 @@ public static class ReplicaExtensions
     /// The serializer does not restore the initial state, or the state does not implement
     /// <see cref="IReplicatedState{TCommand, TResult}"/> exactly once.
     /// </exception>
+    /// <exception cref="OrdoRejectedException">Access was denied, or the stored state cannot be loaded.</exception>
+    /// <exception cref="OrdoUnavailableException">No member responded in time.</exception>
     public static Task<IReplica<TState>> JoinAsync<TState>(
         this ITopic topic,
         IReplicaSerializer<TState> serializer,

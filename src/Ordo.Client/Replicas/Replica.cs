@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Client;
 
-/// <summary>One copy of a state: a reader of its topic that applies each message once (INVARIANTS 21).</summary>
+/// <summary>Maintains one copy of a state by applying each message of a topic once, in order.</summary>
 /// <remarks>
-/// One loop owns the state: it loads the newest checkpoint, reads on behind it, and begins anew when the history is
-/// gone or a command has left the state half changed. Reads take the same lock as a change, so that they see none half
-/// done, and never less than before.
+/// One loop owns the state. It loads the newest checkpoint and applies the messages after it. It reloads the state if
+/// the next message was trimmed, or if a command threw and may have left a partial change. Reads take the same lock as
+/// commands, so they never see a partial change. During a reload, reads fail instead of returning an older state.
 /// </remarks>
 internal sealed partial class Replica<TState>(
     ITopic topic,
@@ -19,7 +19,10 @@ internal sealed partial class Replica<TState>(
 ) : IReplica<TState>, IHealthCheck
     where TState : class, new()
 {
-    private const string CommandContentTypePrefix = "application/json; id="; // Behind it the submitter's name for the command, by which it knows it again.
+    /// <summary>
+    /// The content type of a command without a key, followed by an ID that identifies its waiting caller.
+    /// </summary>
+    private const string CommandContentTypePrefix = "application/json; id=";
 
     /// <summary>
     /// The type of a command with an idempotency key, followed by the key's hash. It does not name the submitter,
@@ -30,11 +33,14 @@ internal sealed partial class Replica<TState>(
     /// <summary>How long one command may take before the replica counts as stuck.</summary>
     private const long StuckApplyThresholdMs = 10_000;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1); // Between two looks whether a command is skipped, or the cluster there.
+    private const int MaxCheckpointInterval = 1_000_000;
+
+    /// <summary>The delay between checks for whether a failed command was skipped or the cluster is back.</summary>
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly CommandDispatcher<TState> _dispatcher = CommandDispatcher<TState>.Create();
     private readonly CheckpointCodec<TState> _checkpointCodec = new(serializer);
-    private readonly StoredResultCache _resultCache = CreateResultCache(options);
+    private readonly StoredResultCache _resultCache = CreateResultCache(ValidateOptions(options));
     private readonly ReplicaHealthTracker? _registry = (topic as IReplicaHealthTrackerProvider)?.ReplicaHealth;
     private readonly ConcurrentDictionary<string, TaskCompletionSource<object?>> _pendingResultsByCommandId = new();
     private readonly PriorityQueue<TaskCompletionSource, long> _appliedOffsetWaiters = new();
@@ -45,14 +51,14 @@ internal sealed partial class Replica<TState>(
     private Task _applyLoopTask = Task.CompletedTask;
     private TState? _state;
     private TopicCursor _nextMessageCursor;
-    private long _minReadableOffset; // How far reads have seen it: while it is built again they wait for that.
+    private long _minReadableOffset; // After a reload, reads fail until the cursor is back at this offset.
     private long _lastCommandNumber;
     private long _applyingSinceMs; // Zero while no command is being applied.
     private volatile bool _hasJoined;
     private volatile Exception? _lastTopicFailure; // What keeps the loop from following the topic.
     private volatile StallInfo? _currentStall;
 
-    /// <summary>What this copy cannot take: the command at a place, or where it is to begin; and why.</summary>
+    /// <summary>Describes the command or checkpoint at which the replica is stuck.</summary>
     private sealed record StallInfo(TopicCursor Cursor, bool OccurredWhileLoadingCheckpoint, Exception Cause);
 
     public ITopic Topic => topic;
@@ -101,7 +107,7 @@ internal sealed partial class Replica<TState>(
         return Task.FromResult(result);
     }
 
-    /// <summary>Starts to keep up, and waits until this copy has what there is now.</summary>
+    /// <summary>Starts the apply loop, and waits until the replica has caught up with the topic.</summary>
     public async Task JoinAsync(CancellationToken cancellationToken)
     {
         if (_applyLoopTask.IsCompleted)
@@ -119,9 +125,10 @@ internal sealed partial class Replica<TState>(
                 && _currentStall is { OccurredWhileLoadingCheckpoint: false } stall
             )
         {
+            // Join with the state before the failed command, so that reads work. The failure has been logged.
             await WaitUntilAppliedAsync(stall.Cursor with { Offset = stall.Cursor.Offset - 1 })
                 .WaitAsync(cancellationToken)
-                .ConfigureAwait(false); // What can be had; the log says what to do.
+                .ConfigureAwait(false);
         }
 
         _hasJoined = true;
@@ -166,9 +173,16 @@ internal sealed partial class Replica<TState>(
     private static bool IsUnderTest(ITopic topic) =>
         topic is IReplicaHealthTrackerProvider { ReplicaHealth.IsUnderTest: true };
 
-    private static StoredResultCache CreateResultCache(ReplicaOptions options)
+    private static ReplicaOptions ValidateOptions(ReplicaOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(options.MaxStoredResults, 1);
+        ArgumentOutOfRangeException.ThrowIfLessThan(options.CheckpointInterval, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.CheckpointInterval, MaxCheckpointInterval);
+        return options;
+    }
+
+    private static StoredResultCache CreateResultCache(ReplicaOptions options)
+    {
         return new StoredResultCache(
             static () => new FieldSerializer(CommandDispatcher<TState>.Create().ResultType, typeof(TState).Assembly),
             options.MaxStoredResults
@@ -200,7 +214,7 @@ internal sealed partial class Replica<TState>(
     }
 
     private OrdoUnavailableException CreateNotJoinedException() =>
-        new($"The replica of {topic.Name} has not joined yet, or is being built again. Retry after a moment.");
+        new($"The replica of {topic.Name} has not joined yet, or is reloading its state. Retry after a moment.");
 
     private void ThrowIfCannotSubmit()
     {
@@ -288,8 +302,8 @@ internal sealed partial class Replica<TState>(
 
         throw new OrdoResultExpiredException(
             offset,
-            $"The command with the key '{idempotencyKey}' has offset {offset} and was applied or skipped, but its result is not "
-                + "stored. Do not submit it with another key. Read the state instead."
+            $"The command with the key '{idempotencyKey}' has offset {offset} and was applied or skipped, but its "
+                + "result is not stored. Do not submit it with another key. Read the state instead."
         );
     }
 
@@ -308,8 +322,8 @@ internal sealed partial class Replica<TState>(
         }
         catch (OrdoOutcomeUnknownException) when (!applied.Task.IsFaulted)
         {
-            // Only its answer may have been lost: once this copy has all that there is, the command is here or not
-            // ordered so far.
+            // Perhaps only the response was lost. If the command was committed, catching up applies it and yields its
+            // result. Otherwise, it can still be committed later, so the outcome remains unknown.
             await ((Task)SyncAsync(cancellationToken)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (applied.Task.IsCompletedSuccessfully)
             {
@@ -353,10 +367,13 @@ internal sealed partial class Replica<TState>(
                             or OrdoRejectedException { ErrorCode: OrdoErrorCode.TopicNotFound }
                 )
             {
-                _state = null; // It was away for long: the newest checkpoint has what is gone, and perhaps what was submitted here. Or the topic was removed.
+                // The next message was trimmed, or the topic was removed, so reload the state. The checkpoint may cover
+                // pending commands, whose results this replica will then never see.
+                _state = null;
                 FailPendingCommands(
                     new OrdoOutcomeUnknownException(
-                        "This copy was behind, and has taken over a checkpoint: the command may have been applied."
+                        "The replica fell behind or its topic was removed, so it is reloading its state. "
+                            + "The command may have been applied."
                     )
                 );
                 continue;
@@ -365,19 +382,20 @@ internal sealed partial class Replica<TState>(
             {
                 return;
             }
-#pragma warning disable CA1031 // A replica ends only when it is closed; everything that keeps it from going on is told.
+#pragma warning disable CA1031 // The loop must run until disposal, so it logs every failure and retries.
             catch (Exception failure)
 #pragma warning restore CA1031
             {
                 if (failure.Message != _lastTopicFailure?.Message && failure.Message != _currentStall?.Cause.Message)
                 {
-                    LogRetrying(options.Logger, topic.Name, failure.Message); // Once, however long it lasts.
+                    LogRetrying(options.Logger, topic.Name, failure.Message); // A repeated failure is logged only once.
                 }
 
                 _lastTopicFailure = failure;
                 if (failure is OrdoRejectedException rejection)
                 {
-                    FailAppliedOffsetWaiters(rejection); // Waiting does not help, for example if a permission is missing.
+                    // Waiting does not help after a rejection, such as a missing permission.
+                    FailAppliedOffsetWaiters(rejection);
                 }
             }
 
@@ -385,7 +403,7 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    /// <summary>Takes over the newest checkpoint, or begins with nothing.</summary>
+    /// <summary>Creates the topic if necessary, and loads its newest checkpoint or the initial state.</summary>
     private async Task EnsureTopicAndLoadCheckpointAsync(CancellationToken cancellationToken)
     {
         var topicInfo = await topic.GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
@@ -404,7 +422,8 @@ internal sealed partial class Replica<TState>(
             if (checkpoint is null && topicInfo.FirstOffset > 1)
             {
                 throw new NotSupportedException(
-                    $"its first messages are gone, and no checkpoint stands for them; give such a topic limits with {nameof(TopicRetention.RequireCheckpoint)}."
+                    "The first messages of the topic were trimmed, and no checkpoint covers them. "
+                        + $"Use a topic whose retention sets {nameof(TopicRetention.RequireCheckpoint)}."
                 );
             }
 
@@ -436,7 +455,7 @@ internal sealed partial class Replica<TState>(
         {
             LogTopicRecreated(options.Logger, topic.Name, Math.Max(0, cursor.Offset - 1));
             FailAppliedOffsetWaiters(
-                new OrdoUnavailableException($"The topic {topic.Name} was removed, and created again.")
+                new OrdoUnavailableException($"The topic {topic.Name} was recreated. Retry the call.")
             );
         }
 
@@ -449,11 +468,11 @@ internal sealed partial class Replica<TState>(
             )
         )
         {
-            _currentStall = null; // It was about something that this copy need not take any more.
+            _currentStall = null; // The replica no longer needs the command or checkpoint that failed.
         }
     }
 
-    /// <summary>Applies what comes, until a command cannot be applied.</summary>
+    /// <summary>Applies messages as they arrive. Returns when a command cannot be applied.</summary>
     private async Task ApplyMessagesAndCheckpointAsync(CancellationToken cancellationToken)
     {
         await foreach (var message in topic.ReadAsync(_nextMessageCursor, cancellationToken).ConfigureAwait(false))
@@ -499,7 +518,7 @@ internal sealed partial class Replica<TState>(
             lock (_lock)
             {
                 var state = _state!;
-                _state = null; // Nobody sees it half changed, should the command throw.
+                _state = null; // If the command throws, the partially changed state is discarded.
                 result = _dispatcher.Apply(state, command);
                 if (verifyState)
                 {
@@ -519,7 +538,7 @@ internal sealed partial class Replica<TState>(
                 _minReadableOffset = Math.Max(_minReadableOffset, _nextMessageCursor.Offset);
             }
         }
-#pragma warning disable CA1031 // Whatever a command throws stops this replica, and is told.
+#pragma warning disable CA1031 // Any exception from a command stalls the replica and is logged.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -577,13 +596,13 @@ internal sealed partial class Replica<TState>(
         FailAppliedOffsetWaiters(CreateStallException(stall));
     }
 
-    /// <summary>Needs no lock, because only the loop that calls it changes the state.</summary>
+    /// <summary>Encodes a checkpoint. It needs no lock, because only the calling loop changes the state.</summary>
     private byte[] EncodeCheckpoint(byte[]? verifiedState) =>
         verifiedState is null
             ? _checkpointCodec.EncodeAndVerify(_state!, _resultCache.All)
             : CheckpointCodec<TState>.CombineStateAndResults(verifiedState, _resultCache.All);
 
-    /// <summary>Completes when the message at a place is applied.</summary>
+    /// <summary>Waits until the message at the cursor has been applied.</summary>
     private Task WaitUntilAppliedAsync(TopicCursor cursor)
     {
         lock (_lock)
@@ -629,7 +648,8 @@ internal sealed partial class Replica<TState>(
         foreach (var (_, applied) in _pendingResultsByCommandId)
         {
             applied.TrySetException(failure);
-            _ = applied.Task.Exception; // Its caller may still be publishing, and hear of that instead.
+            // Mark the exception as observed. If publishing also fails, the caller never awaits this task.
+            _ = applied.Task.Exception;
         }
     }
 
@@ -644,22 +664,30 @@ internal sealed partial class Replica<TState>(
         }
     }
 
-    /// <summary>Repeating is of no use before somebody does something.</summary>
+    /// <summary>Creates a rejection, because a retry cannot succeed until an operator intervenes.</summary>
     private OrdoRejectedException CreateStallException(StallInfo stall) =>
         new(OrdoErrorCode.InvalidRequest, FormatStallMessage(stall), stall.Cause);
 
     private string FormatStallMessage(StallInfo stall) =>
         stall.OccurredWhileLoadingCheckpoint
-            ? $"The replica of {topic.Name} cannot begin at offset {stall.Cursor.Offset} with this version of {typeof(TState).Name}: {stall.Cause.Message}"
-            : $"The replica of {topic.Name} stands still at offset {stall.Cursor.Offset}: {stall.Cause.Message} Run a version that can apply it; or, if no replica has applied it, skip it (ordo topic skip {topic.Name} {stall.Cursor.Offset}).";
+            ? $"The replica of {topic.Name} cannot start at offset {stall.Cursor.Offset} with this version of "
+                + $"{typeof(TState).Name}. {stall.Cause.Message}"
+            : $"The replica of {topic.Name} is stuck at offset {stall.Cursor.Offset}: {stall.Cause.Message} "
+                + "Deploy a version that can apply the command. If no replica has applied it, you can skip it instead "
+                + $"(ordo topic skip {topic.Name} {stall.Cursor.Offset}).";
 
-    [LoggerMessage(EventId = 11, Level = LogLevel.Warning, Message = "The replica of {Topic} waits: {Reason}")]
+    [LoggerMessage(
+        EventId = 11,
+        Level = LogLevel.Warning,
+        Message = "Failed to update the replica of {Topic}, and will retry. {Reason}"
+    )]
     private static partial void LogRetrying(ILogger logger, string topic, string reason);
 
     [LoggerMessage(
         EventId = 15,
         Level = LogLevel.Warning,
-        Message = "The topic {Topic} was removed, and created again: its replica begins again, with what there is up to offset {Offset}. What it held before is gone."
+        Message = "Reset the replica of {Topic} to offset {Offset}, because the topic was recreated. "
+            + "The previous state was discarded."
     )]
     private static partial void LogTopicRecreated(ILogger logger, string topic, long offset);
 
@@ -669,7 +697,7 @@ internal sealed partial class Replica<TState>(
     [LoggerMessage(
         EventId = 13,
         Level = LogLevel.Information,
-        Message = "The replica of {Topic} goes on: offset {Offset} is skipped."
+        Message = "Resumed the replica of {Topic} after skipping offset {Offset}."
     )]
     private static partial void LogResumedAfterSkip(ILogger logger, string topic, long offset);
 }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ordo.Client;
 
-/// <summary>How a replica travels and is saved.</summary>
+/// <summary>The options for a replica's serialization, checkpoints, startup and logging.</summary>
 public sealed record ReplicaOptions
 {
     /// <summary>
@@ -13,7 +13,7 @@ public sealed record ReplicaOptions
     /// options do not affect the state, which is saved field by field or by your own serializer.
     /// </summary>
     /// <remarks>
-    /// All replicas must read each other's JSON: roll out programs that read something new before one that writes it.
+    /// All replicas must be able to read every command. Upgrade all of them before you submit a new kind of command.
     /// </remarks>
     public JsonSerializerOptions JsonOptions { get; init; } =
         new(JsonSerializerDefaults.Web)
@@ -23,7 +23,8 @@ public sealed record ReplicaOptions
         };
 
     /// <summary>
-    /// After how many commands, or 8 MiB of them, one replica saves the state for all: 1 to 1 000 000. Default 10 000.
+    /// The approximate number of commands between checkpoints, from 1 to 1,000,000. The default is 10,000. A checkpoint
+    /// is also saved when the commands reach 8 MiB or half the size of the state, whichever is larger.
     /// </summary>
     public int CheckpointInterval { get; init; } = 10_000;
 
@@ -40,6 +41,9 @@ public sealed record ReplicaOptions
     /// </summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Where the replica tells what goes wrong; nowhere by default.</summary>
+    /// <summary>
+    /// The logger for the replica's failures. By default, nothing is logged. <c>AddReplica</c> replaces it with the
+    /// host's logger.
+    /// </summary>
     public ILogger Logger { get; init; } = NullLogger.Instance;
 }

@@ -5,18 +5,16 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>Answers of a member as the library's callers see them (proto/ordo/v1/sequences.proto).</summary>
+/// <summary>Converts between the protobuf messages and the library's public types and exceptions.</summary>
 internal static class ProtocolMapper
 {
-    /// <summary>The word for a session that was closed, or idle for too long.</summary>
+    /// <summary>The error code for a session that was closed or has expired.</summary>
     public const string SessionNotFoundReasonCode = "session-not-found";
 
-    /// <summary>The word of a member that did not do it, and never will.</summary>
+    /// <summary>The error code for an attempt that had no effect and will have none later.</summary>
     public const string UnavailableReasonCode = "unavailable";
 
-    /// <summary>
-    /// The word for an answer that the client is said to wait for no longer: what it was, nobody knows.
-    /// </summary>
+    /// <summary>The error code for a response that the session no longer stores. The outcome is unknown.</summary>
     public const string ResponseDiscardedReasonCode = "response-discarded";
 
     public static Protocol.V1.ReadLevel ToProtoLevel(ReadLevel readLevel) =>

@@ -2,12 +2,11 @@ using System.Collections.Concurrent;
 
 namespace Ordo.Client.Requests;
 
-/// <summary>
-/// Requests that wait for their next caller, so that asking for an id allocates nothing that lives on.
-/// </summary>
+/// <summary>Reuses request objects, so that a request for an ID does not allocate one.</summary>
 internal sealed class RequestPool
 {
-    private const int MaxIdleRequests = 4096; // What a client with many callers has under way at once; more go to the collector.
+    // This covers the concurrent requests of a busy client. Any further objects are left to the garbage collector.
+    private const int MaxIdleRequests = 4096;
 
     private readonly ConcurrentQueue<PendingRequest> _idleRequests = new();
     private PendingRequest? _fastPathIdleRequest;

@@ -1,23 +1,23 @@
 namespace Ordo.Client.Requests;
 
-/// <summary>The requests of one session that wait for an answer, by number.</summary>
-/// <remarks>Not safe for several threads: its lane has the lock.</remarks>
+/// <summary>A sliding window of the pending requests of one session, indexed by request number.</summary>
+/// <remarks>It is not thread-safe. The lock of its <see cref="SessionStream"/> protects it.</remarks>
 internal sealed class RequestWindow
 {
-    /// <summary>How many numbers, from the lowest awaited one on, may be in use.</summary>
-    /// <remarks>The cluster keeps no more answers for one session (proto/ordo/v1/sequences.proto).</remarks>
+    /// <summary>How many consecutive request numbers can be in use, starting at the lowest pending one.</summary>
+    /// <remarks>The cluster stores at most this many responses for one session.</remarks>
     public const int Capacity = 1024;
 
     private readonly PendingRequest?[] _requests = new PendingRequest?[Capacity];
 
-    /// <summary>The lowest number that is awaited; the next one when none is.</summary>
+    /// <summary>The lowest pending number, or <see cref="NextRequestNumber"/> if the window is empty.</summary>
     public ulong LowestPendingRequestNumber { get; private set; } = 1;
 
     public ulong NextRequestNumber { get; private set; } = 1;
     public int Count { get; private set; }
     public bool HasCapacity => NextRequestNumber - LowestPendingRequestNumber < Capacity;
 
-    /// <summary>Takes a request in and gives it its number.</summary>
+    /// <summary>Adds a request and assigns it the next request number.</summary>
     public void Add(PendingRequest request)
     {
         if (!HasCapacity)
@@ -31,7 +31,7 @@ internal sealed class RequestWindow
         Count++;
     }
 
-    /// <summary>The request of a number; null when it no longer waits, or never did.</summary>
+    /// <summary>Returns the pending request with this number, or null.</summary>
     public PendingRequest? Find(ulong number) =>
         number >= LowestPendingRequestNumber && number < NextRequestNumber ? _requests[number % Capacity] : null;
 

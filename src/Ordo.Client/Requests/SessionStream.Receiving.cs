@@ -74,7 +74,8 @@ internal sealed partial class SessionStream
                             fault
                         )
                         : new OrdoOutcomeUnknownException(
-                            $"The client failed while the request was in flight: {request.OutcomeUnknownPhrase}. Report the inner exception.",
+                            $"The client failed while the request was in flight: {request.OutcomeUnknownPhrase}. "
+                                + "Report the inner exception.",
                             fault
                         ),
                 now: 0
@@ -127,10 +128,10 @@ internal sealed partial class SessionStream
         catch (ObjectDisposedException disposed)
         {
             // The connection was closed after a failure or a stall.
-            throw new MemberCallException(StatusCode.Unavailable, "its connection was closed.", disposed);
+            throw new MemberCallException(StatusCode.Unavailable, "The connection was closed.", disposed);
         }
 
-        throw new MemberCallException(StatusCode.Unavailable, "it ended the stream.");
+        throw new MemberCallException(StatusCode.Unavailable, "The member ended the stream.");
     }
 
     /// <summary>Opens the session. Returns false if the member replied with an error.</summary>
@@ -353,7 +354,8 @@ internal sealed partial class SessionStream
                 RemoveRequestAndQueueFailure(
                     request,
                     new OrdoOutcomeUnknownException(
-                        $"The cluster no longer stores the response to the request: {request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
+                        $"The cluster no longer stores the response to the request: {request.OutcomeUnknownPhrase}. "
+                            + "Use an idempotency key to make a retry safe."
                     )
                 );
                 break;
@@ -482,6 +484,7 @@ internal sealed partial class SessionStream
 
     private static OrdoOutcomeUnknownException CreateSessionEndedException(PendingRequest request) =>
         new(
-            $"The session of the request ended while its outcome was not known: {request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
+            $"The client session ended before a result arrived: {request.OutcomeUnknownPhrase}. "
+                + "Use an idempotency key to make a retry safe."
         );
 }

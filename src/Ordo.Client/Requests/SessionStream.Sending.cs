@@ -91,7 +91,7 @@ internal sealed partial class SessionStream
 
         if (connection is not null)
         {
-            _connectionManager.ReportFailureAndDisconnect(connection, "the client failed to send to it.");
+            _connectionManager.ReportFailureAndDisconnect(connection, "The client failed to send a request.");
         }
     }
 
@@ -155,7 +155,7 @@ internal sealed partial class SessionStream
         _frameBuilder.Add(request);
     }
 
-    /// <summary>Collects the requests whose pause is over. False when there are none.</summary>
+    /// <summary>Collects the requests whose retry delay has passed, and returns whether there are any.</summary>
     private bool CollectDueRetries(long now)
     {
         if (_scheduledRetryCount == 0)

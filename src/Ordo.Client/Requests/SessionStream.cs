@@ -100,7 +100,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         return true;
     }
 
-    /// <summary>Ends the wait of a caller whose token was cancelled.</summary>
+    /// <summary>Ends the wait of a caller whose token was canceled.</summary>
     public void CancelRequest(PendingRequest request)
     {
         Exception exception;
@@ -108,7 +108,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         {
             if (!ReferenceEquals(_requestWindow.Find(request.RequestNumber), request))
             {
-                return; // It has ended.
+                return; // The request has already completed.
             }
 
             if (request.UnresolvedAttemptCount == 0)
@@ -160,7 +160,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         FailRequests(failed);
         if (stalledConnection is not null)
         {
-            _connectionManager.ReportFailureAndDisconnect(stalledConnection, "it has stopped replying.");
+            _connectionManager.ReportFailureAndDisconnect(stalledConnection, "The member has stopped responding.");
         }
 
         if (startSendLoop)
@@ -181,7 +181,7 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         FailRequests(failed);
     }
 
-    /// <summary>Takes those requests out of the window for which <paramref name="getFailure"/> has an exception.</summary>
+    /// <summary>Removes each request for which <paramref name="getFailure"/> returns an exception.</summary>
     private List<(PendingRequest Request, Exception Failure)>? RemoveFailedRequestsLocked(
         Func<SessionStream, PendingRequest, long, Exception?> getFailure,
         long now
@@ -232,12 +232,15 @@ internal sealed partial class SessionStream : IThreadPoolWorkItem
         var timeoutPhrase = $"within {_settings.CallTimeout.TotalSeconds:0.###} s";
         return request.UnresolvedAttemptCount == 0
             ? new OrdoUnavailableException(
-                $"No member accepted the request {timeoutPhrase}. Nothing happened. Last: {request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
+                $"No member accepted the request {timeoutPhrase}. Nothing happened. "
+                    + $"Last error: {request.LastUnavailableMessage ?? _connectionManager.LastFailureMessage}"
             )
             : new OrdoOutcomeUnknownException(
                 request.IdempotencyKey is null
-                    ? $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Use an idempotency key to make a retry safe."
-                    : $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. Retry with the same idempotency key to get the result."
+                    ? $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. "
+                        + "Use an idempotency key to make a retry safe."
+                    : $"No result arrived {timeoutPhrase}: {request.OutcomeUnknownPhrase}. "
+                        + "Retry with the same idempotency key to get the result."
             );
     }
 

@@ -108,7 +108,8 @@ internal sealed class SessionStreamPool
             if (_streams.Length == MaxStreams)
             {
                 failure = new OrdoUnavailableException(
-                    $"{MaxStreams * RequestWindow.Capacity} requests of this client are under way. Wait for some of them first."
+                    $"The client has reached its limit of {MaxStreams * RequestWindow.Capacity} pending requests. "
+                        + "Retry after some have completed."
                 );
                 return null;
             }
@@ -135,7 +136,8 @@ internal sealed class SessionStreamPool
             return;
         }
 
-        // A request that comes between the look and this line starts the timer again, since it finds the mark gone.
+        // Stop the timer, clear the flag, and then check again. A request that arrived while the flag was still set did
+        // not start the timer, and would otherwise never time out.
         _tickTimer.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
         Interlocked.Exchange(ref _timerRunningFlag, 0);
         if (_streams.Any(stream => !stream.IsIdle) && Interlocked.Exchange(ref _timerRunningFlag, 1) == 0)

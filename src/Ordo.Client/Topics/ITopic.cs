@@ -7,6 +7,16 @@ namespace Ordo.Client;
 /// Calls are retried like those of <see cref="ISequence"/>. By default, the first message creates a topic with
 /// unlimited retention. <see cref="TopicExtensions"/> has more ways to publish and read.
 /// </remarks>
+/// <example>
+/// <code>
+/// ITopic orders = client.GetTopic("orders");
+/// await orders.PublishAsync("Order 42 was placed.", idempotencyKey: "order-42");
+/// await foreach (TopicMessage message in orders.ReadAsync(consumer: "billing", cancellationToken))
+/// {
+///     Console.WriteLine($"{message.Offset}: {message.Text}");
+/// }
+/// </code>
+/// </example>
 public interface ITopic
 {
     /// <summary>Gets the name of the topic.</summary>
@@ -203,6 +213,7 @@ public interface ITopic
     /// <param name="topicId">The ID of the topic that the offset belongs to, or 0 for any topic of this name.</param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>A task that completes when the message is marked as skipped.</returns>
+    /// <exception cref="ArgumentException">The offset is below 1.</exception>
     /// <exception cref="OrdoRejectedException">The message does not exist.</exception>
     /// <exception cref="OrdoUnavailableException">The timeout expired, and nothing happened.</exception>
     /// <exception cref="OrdoOutcomeUnknownException">The request may have taken effect. A retry is safe.</exception>
@@ -217,6 +228,7 @@ public interface ITopic
     /// </param>
     /// <param name="cancellationToken">Ends the wait. The request may still take effect.</param>
     /// <returns>A task that completes when the checkpoint is saved.</returns>
+    /// <exception cref="ArgumentException">The offset is below 1, or the state is too large.</exception>
     /// <exception cref="OrdoRejectedException">
     /// A newer checkpoint exists, the message does not exist, or a quota is exhausted.
     /// </exception>

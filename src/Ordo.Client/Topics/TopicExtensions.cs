@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Ordo.Client;
 
-/// <summary>Shorter ways to publish and to read.</summary>
+/// <summary>Provides convenience methods for topics, such as publishing text and reading as a consumer.</summary>
 public static class TopicExtensions
 {
     /// <summary>Saves a state that covers all messages up to and including <paramref name="lastMessage"/>.</summary>
@@ -11,6 +11,7 @@ public static class TopicExtensions
     /// <param name="lastMessage">The last message that was applied to the state.</param>
     /// <param name="state">The state, of at most 64 MiB.</param>
     /// <param name="cancellationToken">Ends the wait. The checkpoint may still be saved.</param>
+    /// <returns>A task that completes when the checkpoint is saved.</returns>
     /// <inheritdoc cref="ITopic.SaveCheckpointAsync" path="/exception"/>
     public static Task SaveCheckpointAsync(
         this ITopic topic,
@@ -31,6 +32,7 @@ public static class TopicExtensions
     /// <param name="topic">The topic.</param>
     /// <param name="offset">The offset of the message.</param>
     /// <param name="cancellationToken">Ends the wait. The message may still be skipped.</param>
+    /// <returns>A task that completes when the message is marked as skipped.</returns>
     /// <inheritdoc cref="ITopic.SkipAsync" path="/exception"/>
     public static Task SkipAsync(this ITopic topic, long offset, CancellationToken cancellationToken = default)
     {
@@ -38,7 +40,7 @@ public static class TopicExtensions
         return topic.SkipAsync(offset, topicId: 0, cancellationToken);
     }
 
-    /// <summary>How often the place of a reader is kept while messages come all the time.</summary>
+    /// <summary>How often a consumer's offset is stored while messages keep arriving.</summary>
     private static readonly TimeSpan CursorCommitInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>Publishes one text as a UTF-8 message of type <c>text/plain</c>.</summary>
@@ -65,15 +67,17 @@ public static class TopicExtensions
         );
 
     /// <summary>
-    /// Reads on where the reader of this name left off, in whichever process; its place is kept in the cluster.
+    /// Reads as a named consumer. The cluster stores the consumer's offset, so any process can resume the read.
     /// </summary>
     /// <remarks>
-    /// A message is done with when the next one is asked for. Its place is kept within a second, so that after a crash
-    /// the last messages may come once more; a reader that is new begins with the first message that is kept.
+    /// Delivery is at least once. A message counts as processed when you request the next one. The offset is stored
+    /// about once a second, so the last messages can be delivered again after a crash. A new consumer starts at the
+    /// first retained message.
     /// </remarks>
     /// <param name="topic">The topic.</param>
-    /// <param name="consumer">The name, as a topic's.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <param name="consumer">The name of the consumer, with the same rules as the name of a topic.</param>
+    /// <param name="cancellationToken">Cancels the read.</param>
+    /// <returns>The messages in order. The enumeration ends only with an exception, such as a cancellation.</returns>
     /// <inheritdoc cref="ITopic.ReadAsync" path="/exception"/>
     public static async IAsyncEnumerable<TopicMessage> ReadAsync(
         this ITopic topic,
@@ -126,13 +130,14 @@ public static class TopicExtensions
             }
 
             await stopSource.CancelAsync().ConfigureAwait(false);
-            await ((Task)moveNext).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // Nothing may be under way when the reading is closed.
+            // An enumerator must not be disposed while MoveNextAsync is running.
+            await ((Task)moveNext).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await messages.DisposeAsync().ConfigureAwait(false);
         }
     }
 
     /// <summary>
-    /// Keeps the place of a reader. That it cannot be kept now ends no reading: the next one will be.
+    /// Tries to store a consumer's offset. A failure does not end the read, because a later attempt replaces this one.
     /// </summary>
     private static async Task<bool> TryCommitCursorAsync(ITopic topic, string consumer, TopicCursor cursor)
     {
@@ -149,7 +154,7 @@ public static class TopicExtensions
         }
     }
 
-    /// <summary>Waits for the next message, but not longer than the place may stay unkept.</summary>
+    /// <summary>Waits for the next message or the commit interval. Returns whether a commit is due.</summary>
     private static async Task<bool> WaitForMessageOrCommitDueAsync(Task moveNext, long committedAt)
     {
         var remaining = CursorCommitInterval - TimeSpan.FromMilliseconds(Environment.TickCount64 - committedAt);

@@ -354,6 +354,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         CancellationToken cancellationToken
     )
     {
+        ArgumentNullException.ThrowIfNull(retention);
         var request = new SetTopicRequest
         {
             Name = name,

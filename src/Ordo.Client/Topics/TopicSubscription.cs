@@ -35,7 +35,7 @@ internal sealed class TopicSubscription(OrdoClient client, string topic, TopicCu
                     return frame;
                 }
 
-                client.ConnectionManager.ReportFailureAndDisconnect(_connection!, "it ended a stream of messages.");
+                client.ConnectionManager.ReportFailureAndDisconnect(_connection!, "The member ended a subscription.");
             }
             catch (RpcException failure)
             {

@@ -4,15 +4,15 @@ using System.CommandLine.Invocation;
 
 namespace Ordo.CommandLine;
 
-/// <summary>A verb of <c>ordo</c>: a command that shows an example in its help.</summary>
-#pragma warning disable CA1010 // It is a list only for the braces behind `new`, which the framework's own commands have too.
+/// <summary>A command whose help text includes examples.</summary>
+#pragma warning disable CA1010 // The base class implements IEnumerable only for collection initializers.
 public sealed class CliCommand(string name, string description, params string[] examples) : Command(name, description)
 #pragma warning restore CA1010
 {
     public IReadOnlyList<string> Examples { get; } = examples;
 }
 
-/// <summary>The help text of the framework, followed by the verb's examples.</summary>
+/// <summary>Prints the standard help text, followed by the command's examples.</summary>
 public sealed class HelpWithExamplesAction(HelpAction help) : SynchronousCommandLineAction
 {
     public override bool ClearsParseErrors => true;

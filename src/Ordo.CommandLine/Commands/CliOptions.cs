@@ -4,14 +4,14 @@ using System.Globalization;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Options that several verbs share, each with its limits in the line that refuses a wrong value.</summary>
+/// <summary>Creates common options and arguments. Their error messages state the allowed values.</summary>
 public static class CliOptions
 {
     public static Option<bool> JsonOption() =>
         new("--json") { Description = "Print JSON, and nothing else, on standard output." };
 
-    /// <summary>An option that takes a whole number; null when it is not given.</summary>
-    /// <param name="description">What it is for and what holds without it, as sentences; the limits are added.</param>
+    /// <summary>Creates an integer option, whose value is null if it is omitted.</summary>
+    /// <param name="description">The help text, including any default. The range is appended.</param>
     public static Option<long?> IntegerOption(string name, string description, long min, long max) =>
         new(name)
         {
@@ -20,8 +20,8 @@ public static class CliOptions
             CustomParser = result => ParseInteger(result, name, min, max),
         };
 
-    /// <summary>A whole number behind the verb.</summary>
-    /// <param name="description">What it is, as a sentence; the limits are added.</param>
+    /// <summary>Creates a positional integer argument.</summary>
+    /// <param name="description">The help text. The range is appended.</param>
     public static Argument<int> IntegerArgument(string name, string description, int min, int max) =>
         new(name)
         {
@@ -33,7 +33,7 @@ public static class CliOptions
     public static Argument<int> PortArgument(string description, string name = "PORT") =>
         IntegerArgument(name, description, 1, HostAndPort.MaxPort);
 
-    /// <summary>Somebody's address behind the verb.</summary>
+    /// <summary>Creates a positional <c>HOST:PORT</c> argument.</summary>
     public static Argument<HostAndPort> AddressArgument(string name, string description) =>
         new(name)
         {
@@ -42,7 +42,7 @@ public static class CliOptions
             CustomParser = result => ParseAddress(result, result.Tokens[0].Value, $"the {name}"),
         };
 
-    /// <summary>An option that takes somebody's address; null when it is not given.</summary>
+    /// <summary>Creates a <c>HOST:PORT</c> option, whose value is null if it is omitted.</summary>
     public static Option<HostAndPort?> AddressOption(string name, string description) =>
         new(name)
         {
@@ -51,7 +51,7 @@ public static class CliOptions
             CustomParser = result => ParseAddress(result, result.Tokens[0].Value, name),
         };
 
-    /// <summary>An option that takes a time in seconds, such as 0.5; null when it is not given.</summary>
+    /// <summary>Creates an option for a number of seconds, such as 0.5. Its value is null if it is omitted.</summary>
     public static Option<TimeSpan?> SecondsOption(string name, string description, double min, double max) =>
         new(name)
         {
@@ -60,9 +60,7 @@ public static class CliOptions
             CustomParser = result => ParseSeconds(result, name, min, max),
         };
 
-    /// <summary>
-    /// A parser for values that have a rule: the check gives null, or one line that says what is allowed.
-    /// </summary>
+    /// <summary>Creates a parser from a function that returns an error message, or null for a valid value.</summary>
     public static Func<ArgumentResult, string?> CreateValidatingParser(Func<string?, string?> validate) =>
         result =>
         {
@@ -78,7 +76,7 @@ public static class CliOptions
     private static string FormatRange(long min, long max) =>
         max == long.MaxValue ? $"{min} or more" : $"{min} to {max}";
 
-    /// <summary>Reads a whole number within limits; null when it is none, and then the error is told.</summary>
+    /// <summary>Parses an integer in a range. For an invalid value, it adds an error and returns null.</summary>
     public static long? ParseInteger(ArgumentResult result, string name, long min, long max)
     {
         var text = result.Tokens[0].Value;
@@ -95,8 +93,8 @@ public static class CliOptions
         return null;
     }
 
-    /// <summary>Reads an address; null when it is none, and then the error is told.</summary>
-    /// <param name="defaultHost">The host that a port alone belongs to; null where an address has both.</param>
+    /// <summary>Parses an address. For an invalid value, it adds an error and returns null.</summary>
+    /// <param name="defaultHost">The host to use if the text is only a port, or null to require a host.</param>
     public static HostAndPort? ParseAddress(ArgumentResult result, string text, string name, string? defaultHost = null)
     {
         var isPort = defaultHost is not null && text.Length > 0 && text.All(char.IsAsciiDigit);

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Where somebody listens, written <c>host:port</c>, a host of IPv6 in brackets.</summary>
+/// <summary>A network address, written as <c>host:port</c>. An IPv6 host is enclosed in brackets.</summary>
 /// <param name="Port">1 to 65535.</param>
 public sealed record HostAndPort(string Host, int Port)
 {
@@ -47,7 +47,7 @@ public sealed record HostAndPort(string Host, int Port)
         address = new HostAndPort(host.TrimStart('[').TrimEnd(']'), number);
         error = Uri.TryCreate($"http://{address}", UriKind.Absolute, out _)
             ? null
-            : "Host and port are none of a server.";
+            : "The host and port do not form a valid address.";
         return error is null;
     }
 

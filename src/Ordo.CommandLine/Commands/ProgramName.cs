@@ -1,8 +1,9 @@
 namespace Ordo.CommandLine;
 
-/// <summary>How the caller named this program, for lines that are to be typed again.</summary>
+/// <summary>The name with which the user invoked this program, for printing commands that the user can copy.</summary>
 /// <remarks>
-/// The script <c>./ordo</c> hands its name down as the first word of the process: it stays in place, a build does not.
+/// The <c>./ordo</c> script passes its own name as <c>argv[0]</c>, because its path is stable and the path of a build
+/// is not.
 /// </remarks>
 public static class ProgramName
 {
@@ -10,7 +11,7 @@ public static class ProgramName
 
     public static string AsInvoked { get; } = ReadInvokedName();
 
-    /// <summary>As it can be typed in any directory; null when what was typed was no path.</summary>
+    /// <summary>The absolute path, or null if the program was invoked without a path.</summary>
     public static string? FullPath { get; } =
         AsInvoked.Contains('/', StringComparison.Ordinal) ? Path.GetFullPath(AsInvoked) : null;
 
@@ -21,7 +22,7 @@ public static class ProgramName
             var commandLine = File.ReadAllText("/proc/self/cmdline");
             var invokedName = commandLine[..Math.Max(0, commandLine.IndexOf('\0', StringComparison.Ordinal))];
 
-            // Started as `dotnet ordo.dll`, the first word is not this program.
+            // With `dotnet ordo.dll`, argv[0] names the .NET host instead of this program.
             return invokedName.Length == 0 || Path.GetFileName(invokedName) == "dotnet" ? DefaultName : invokedName;
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)

@@ -3,12 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.CommandLine;
 
-/// <summary>
-/// Turns the first signal that asks the process to end into a token, for verbs that have something to clear away.
-/// </summary>
+/// <summary>Cancels a token on the first termination signal, so that a command can clean up.</summary>
 /// <remarks>
-/// A later one ends the process as the system does, so that nobody is held up by what clears away too slowly. Those
-/// that come together are one: <c>timeout</c>, for example, sends two.
+/// A later signal terminates the process, so the user can skip a slow cleanup. Signals in quick succession count as
+/// one, because tools such as <c>timeout</c> send two.
 /// </remarks>
 public sealed class ShutdownSignals : IDisposable
 {
@@ -21,9 +19,9 @@ public sealed class ShutdownSignals : IDisposable
     private readonly Action? _onFirstSignal;
     private readonly PosixSignalRegistration[] _signalRegistrations;
 
-    /// <param name="onFirstSignal">Runs with the first signal, before anybody can end because of the token.</param>
+    /// <param name="onFirstSignal">Runs on the first signal, before the token is canceled.</param>
     /// <param name="ignoreTerminalSignals">
-    /// SIGINT and SIGHUP are ignored: the parent gets them too, and ends this process.
+    /// Whether to ignore SIGINT and SIGHUP, because the parent also receives them and then stops this process.
     /// </param>
     public ShutdownSignals(Action? onFirstSignal = null, bool ignoreTerminalSignals = false)
     {
@@ -59,7 +57,7 @@ public sealed class ShutdownSignals : IDisposable
     {
         lock (_lock)
         {
-            // A handler may still run when its registration is gone.
+            // A handler may still run after its registration was disposed.
             if (!_isDisposed && !_shutdownSource.IsCancellationRequested)
             {
                 signal.Cancel = true;

@@ -6,12 +6,12 @@ namespace Ordo.CommandLine;
 /// <summary>Formats results as JSON.</summary>
 public static class JsonText
 {
-    /// <summary>They are no HTML: quotes and letters beyond ASCII stay as they are.</summary>
+    // The output is not embedded in HTML, so non-ASCII letters and HTML characters need no escaping.
     private static readonly JsonSerializerOptions SerializerOptions = new(JsonSerializerDefaults.Web)
     {
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>A result as one line, its names in camelCase.</summary>
+    /// <summary>Serializes a result as one line with camelCase property names.</summary>
     public static string Serialize<T>(T result) => JsonSerializer.Serialize(result, SerializerOptions);
 }

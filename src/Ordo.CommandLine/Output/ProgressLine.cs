@@ -1,8 +1,6 @@
 namespace Ordo.CommandLine;
 
-/// <summary>
-/// Says on standard error what is being done, in one line over itself; where that is no terminal, nothing.
-/// </summary>
+/// <summary>Shows progress in one line that is updated in place, if standard error is a terminal.</summary>
 public sealed class ProgressLine : IDisposable
 {
     private const string ClearLineSequence = "\r\e[K";

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.CommandLine;
 
-/// <summary>Tells one line on standard error, led by the program's name.</summary>
+/// <summary>Writes single lines to standard error, prefixed with the program name.</summary>
 public static class StandardError
 {
     public static void WriteLine(string line)
@@ -13,7 +13,7 @@ public static class StandardError
         }
         catch (IOException)
         {
-            // Standard error is full or gone; the exit code is all that is left to tell by.
+            // Standard error is not writable, so only the exit code can report a failure.
         }
     }
 }

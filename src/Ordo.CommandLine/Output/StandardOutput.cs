@@ -3,20 +3,18 @@ using System.Text;
 
 namespace Ordo.CommandLine;
 
-/// <summary>
-/// Whoever read standard output is gone: nothing more is to be done for it, and nothing is to be told.
-/// </summary>
-public sealed class OutputClosedException() : IOException("Nobody reads the standard output.");
+/// <summary>The reader of standard output has closed the pipe. The command should exit without a message.</summary>
+public sealed class OutputClosedException() : IOException("Standard output was closed.");
 
-/// <summary>Standard output that tells when it cannot be written.</summary>
+/// <summary>Provides writers for standard output that throw if a write fails.</summary>
 /// <remarks>
-/// The framework's own drops what is written to a pipe without a reader: a verb would go on taking ids for nobody.
+/// The .NET console ignores a broken pipe, so a command would keep requesting IDs that are never read.
 /// </remarks>
 public static class StandardOutput
 {
-    private const int BufferSizeInChars = 16 * 1024; // Some thousand ids.
+    private const int BufferSizeInChars = 16 * 1024; // This holds a few thousand IDs.
 
-    /// <summary>Makes it what <see cref="Console.Out"/> writes to, each call at once.</summary>
+    /// <summary>Replaces <see cref="Console.Out"/> with a writer that flushes after each call.</summary>
     public static void InstallAsConsoleOut()
     {
         if (!OperatingSystem.IsWindows())
@@ -25,7 +23,7 @@ public static class StandardOutput
         }
     }
 
-    /// <summary>A writer for much text; whoever opens it flushes it.</summary>
+    /// <summary>Opens a buffered writer for large output. The caller must flush it.</summary>
     public static TextWriter OpenBuffered() =>
         OperatingSystem.IsWindows() ? Console.Out : CreateWriter(autoFlush: false);
 
@@ -36,9 +34,10 @@ public static class StandardOutput
         };
 }
 
-/// <summary>Writes to the descriptor of standard output, at the place where that stands.</summary>
+/// <summary>Writes to the file descriptor of standard output at its current offset.</summary>
 /// <remarks>
-/// A <see cref="FileStream"/> keeps a place of its own: two verbs that share a file would write over each other.
+/// A <see cref="FileStream"/> tracks its own offset, so two commands that share a file would overwrite each other's
+/// output.
 /// </remarks>
 internal sealed partial class StandardOutputStream : Stream
 {
@@ -78,7 +77,7 @@ internal sealed partial class StandardOutputStream : Stream
 
     public override void Flush()
     {
-        // Nothing is held back here.
+        // This stream has no buffer.
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
@@ -87,13 +86,12 @@ internal sealed partial class StandardOutputStream : Stream
 
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    /// <summary>Returns when the write is to be tried again, and throws when it never can be.</summary>
     private static void ThrowIfNotRetryable(int error)
     {
         var wouldBlock = OperatingSystem.IsLinux() ? 11 : 35;
         if (error == wouldBlock)
         {
-            Thread.Sleep(1); // Somebody made the pipe non-blocking, and its reader is slow.
+            Thread.Sleep(1); // The pipe is non-blocking and full, so wait for its reader.
         }
         else if (error != InterruptedErrno)
         {

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Ordo.CommandLine;
 
-/// <summary>A table on standard output: drawn in a terminal, columns of plain text elsewhere.</summary>
+/// <summary>Prints a table with borders in a terminal, or as plain columns if the output is redirected.</summary>
 public sealed class TextTable(params string[] columns)
 {
     private readonly List<string[]> _rows = [];

@@ -4,15 +4,15 @@ using System.Diagnostics;
 namespace Ordo.CommandLine;
 
 /// <summary>How a process ended.</summary>
-/// <param name="LastErrorLine">Its last line on standard error, where that was kept.</param>
+/// <param name="LastErrorLine">The last line on standard error, if that was captured.</param>
 public sealed record ChildExit(int ExitCode, string? LastErrorLine)
 {
     private const int SignalExitCodeBase = 128; // Exit codes above it stand for the signal that ended the process.
 
-    /// <summary>The signal that ended it, if one did.</summary>
+    /// <summary>The signal that terminated the process, or null.</summary>
     public int? TerminatingSignalNumber => ExitCode > SignalExitCodeBase ? ExitCode - SignalExitCodeBase : null;
 
-    /// <summary>Whether it has told the reason itself, in a line on standard error.</summary>
+    /// <summary>Whether the process has printed its own error message on standard error.</summary>
     public bool HasReportedError => ExitCode is CommandException.FailureExitCode or CommandException.UsageExitCode;
 
     public override string ToString() =>
@@ -20,11 +20,11 @@ public sealed record ChildExit(int ExitCode, string? LastErrorLine)
 }
 
 /// <summary>
-/// This program once more, in a process of its own, which ends when this one does (<see cref="ParentWatcher"/>).
+/// Another instance of this program, which exits when its parent does. See <see cref="ParentWatcher"/>.
 /// </summary>
 public sealed class ChildProcess : IDisposable
 {
-    /// <summary>How long it may take to end; one that the system has stopped never would.</summary>
+    /// <summary>How long to wait before killing the child. A suspended process would never exit by itself.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(4);
 
     private readonly Process _process;
@@ -54,19 +54,18 @@ public sealed class ChildProcess : IDisposable
         ExitTask = WaitForExitAsync();
     }
 
-    /// <summary>What this program was started with.</summary>
     public IReadOnlyList<string> Arguments { get; }
 
     public int ProcessId { get; }
 
-    /// <summary>Completes when it has ended and all was read that it printed.</summary>
+    /// <summary>Completes when the child has exited and all its output has been read.</summary>
     public Task<ChildExit> ExitTask { get; }
 
-    /// <summary>The first line of its output, by which many a verb says that it is there.</summary>
-    /// <exception cref="ChildStartupFailedException">It ended before.</exception>
+    /// <summary>The first line of output, with which many commands signal that they are ready.</summary>
+    /// <exception cref="ChildStartupFailedException">The child exited without printing a line.</exception>
     public Task<string> FirstOutputLineTask => _firstOutputLineSource.Task;
 
-    /// <summary>What runs this program, before the words that it is given.</summary>
+    /// <summary>The command line that starts this program, without its arguments.</summary>
     public static IReadOnlyList<string> SelfLaunchCommand
     {
         get
@@ -78,14 +77,14 @@ public sealed class ChildProcess : IDisposable
         }
     }
 
-    /// <summary>Starts this program once more.</summary>
+    /// <summary>Starts another instance of this program.</summary>
     /// <param name="arguments">
-    /// The verb and what follows it; the verb must take <see cref="ParentWatcher.CreateExitOnStdinCloseOption"/>.
+    /// The command and its arguments. The command must accept <see cref="ParentWatcher.CreateExitOnStdinCloseOption"/>.
     /// </param>
-    /// <param name="onOutput">Gets the lines of its output, one by one.</param>
-    /// <param name="captureStandardError">Whether its standard error is not shown; the last line is kept.</param>
-    /// <param name="configureEnvironment">Changes its environment.</param>
-    /// <exception cref="CommandException">The system starts no process.</exception>
+    /// <param name="onOutput">Receives each line of standard output.</param>
+    /// <param name="captureStandardError">Whether to hide standard error and keep only its last line.</param>
+    /// <param name="configureEnvironment">Changes the environment variables of the child.</param>
+    /// <exception cref="CommandException">The process cannot be started.</exception>
     public static ChildProcess Start(
         IReadOnlyList<string> arguments,
         Action<string>? onOutput = null,
@@ -108,7 +107,7 @@ public sealed class ChildProcess : IDisposable
         try
         {
             return new ChildProcess(
-                Process.Start(startInfo) ?? throw new UnreachableException("A new process was asked for."),
+                Process.Start(startInfo) ?? throw new UnreachableException("Process.Start returned no process."),
                 arguments,
                 onOutput,
                 captureStandardError
@@ -117,16 +116,16 @@ public sealed class ChildProcess : IDisposable
         catch (Win32Exception failure)
         {
             throw new CommandException(
-                $"the system starts no process for '{string.Join(' ', arguments)}': {failure.Message}."
+                $"cannot start a process for '{string.Join(' ', arguments)}': {failure.Message}."
             );
         }
     }
 
-    /// <summary>The line that starts this program with some words, as it is typed in a shell.</summary>
+    /// <summary>Formats the shell command that runs this program with these arguments.</summary>
     public static string FormatOrdoCommandLine(IEnumerable<string> arguments) =>
         FormatCommandLine([ProgramName.AsInvoked, .. arguments]);
 
-    /// <summary>Words as they are typed in a shell.</summary>
+    /// <summary>Joins arguments into a shell command, and quotes them where necessary.</summary>
     public static string FormatCommandLine(IEnumerable<string> arguments) =>
         string.Join(
             ' ',
@@ -139,7 +138,7 @@ public sealed class ChildProcess : IDisposable
             )
         );
 
-    /// <summary>Lets it clear away, and ends it.</summary>
+    /// <summary>Asks the child to shut down, and kills it if it does not exit in time.</summary>
     public async Task StopAsync()
     {
         _process.StandardInput.Close();
@@ -149,7 +148,7 @@ public sealed class ChildProcess : IDisposable
         }
     }
 
-    /// <summary>Ends it as a crash does, and waits until it is gone.</summary>
+    /// <summary>Kills the child, and waits until it has exited.</summary>
     public async Task KillAsync()
     {
         _process.Kill();
@@ -176,9 +175,11 @@ public sealed class ChildProcess : IDisposable
     }
 }
 
-/// <summary>A process ended before it was there.</summary>
+/// <summary>A child process exited before it was ready.</summary>
 public sealed class ChildStartupFailedException(ChildExit exit, IEnumerable<string> arguments)
-    : CommandException($"a process ended before it was there ({exit}): {ChildProcess.FormatOrdoCommandLine(arguments)}")
+    : CommandException(
+        $"a process exited before it was ready ({exit}): {ChildProcess.FormatOrdoCommandLine(arguments)}"
+    )
 {
     public ChildExit ExitInfo => exit;
 }

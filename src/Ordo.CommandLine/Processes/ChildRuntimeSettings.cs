@@ -1,7 +1,7 @@
 namespace Ordo.CommandLine;
 
-/// <summary>What only its environment can tell the runtime of a process that shares its machine with others.</summary>
-/// <remarks>What the user has set is left alone. docs/BENCHMARKS.md has the figures.</remarks>
+/// <summary>Tunes the .NET runtime of child processes that share one machine, using environment variables.</summary>
+/// <remarks>Variables that the user has set are not changed. See docs/BENCHMARKS.md for the measurements.</remarks>
 public static class ChildRuntimeSettings
 {
     private const string MinThreadsVariable = "DOTNET_ThreadPool_ForceMinWorkerThreads";
@@ -10,7 +10,7 @@ public static class ChildRuntimeSettings
 
     public static void ApplyToEnvironment(IDictionary<string, string?> environment, int processCount)
     {
-        // Hot code is compiled again at once: every newly called method puts the usual pause off.
+        // Optimize hot code immediately. The default delay restarts whenever a new method is called.
         environment.TryAdd(TieredCompilationDelayVariable, "0");
         if (
             processCount < 2
@@ -21,9 +21,9 @@ public static class ChildRuntimeSettings
             return;
         }
 
-        // They share the cores. A pool thread of each for every core would have their short pieces of work wake each
-        // other's threads instead of following each other. Work that blocks still gets further threads. Both are read
-        // as hexadecimal numbers.
+        // Divide the cores among the processes. With one pool thread per core in every process, short work items would
+        // wake other threads instead of running consecutively. The pool still adds threads if work blocks. The runtime
+        // parses both values as hexadecimal.
         environment[MinThreadsVariable] = $"{Math.Max(1, Environment.ProcessorCount / processCount):X}";
         environment[DisableHillClimbingVariable] = "1";
     }

@@ -3,20 +3,21 @@ using System.CommandLine;
 namespace Ordo.CommandLine;
 
 /// <summary>
-/// Ties a child to its parent: the parent, or the system when it is gone, closes the child's standard input to end it.
+/// Stops a child process when its standard input closes. The parent closes it to stop the child, and the operating
+/// system closes it if the parent dies.
 /// </summary>
 /// <remarks>A parent-death signal would depend on the thread that started the child.</remarks>
 public static class ParentWatcher
 {
     private const string ExitOnStdinCloseOptionName = "--exit-on-stdin-close";
 
-    /// <summary>What a parent adds to the words of a child.</summary>
+    /// <summary>The argument that a parent appends to the command line of a child.</summary>
     public static string ExitOnStdinCloseArgument => ExitOnStdinCloseOptionName;
 
-    /// <summary>The option of a verb that may be a child; no help text shows it.</summary>
+    /// <summary>Creates the hidden option that a command needs in order to run as a child.</summary>
     public static Option<bool> CreateExitOnStdinCloseOption() => new(ExitOnStdinCloseOptionName) { Hidden = true };
 
-    /// <summary>Cancelled when the standard input ends; never when that is not asked for.</summary>
+    /// <summary>Returns a token that is canceled when standard input closes, or never if this is disabled.</summary>
     public static CancellationToken CreateStdinClosedToken(bool isEnabled)
     {
         if (!isEnabled)

@@ -22,9 +22,9 @@ internal sealed class RaftLogBackend : ILogBackend
     private const string NoLeaderMessage =
         "No leader is known. A quorum of the voters must be running and able to reach each other.";
     private const string LeaderDiskFullMessage =
-        "The disk of the leader is full, and another member takes over. Retry after a moment.";
+        "The disk of the leader is full, so another member is taking over. Retry after a moment.";
     private const string DiskStalledMessage =
-        "The disk of this member does not answer. Send the request to another member.";
+        "The disk of this member is not responding. Send the request to another member.";
 
     private readonly MemberOptions _options;
     private readonly MemberId _selfId;
@@ -278,7 +278,7 @@ internal sealed class RaftLogBackend : ILogBackend
         var reason =
             Raft.Leader.IsNone || IsLeader
                 ? "No leader is ready. A quorum of the voters must be running. See 'ordo cluster status'."
-                : $"Member {Raft.Leader} leads, and this one does not. Send the request there.";
+                : $"This member is not the leader. Send the request to member {Raft.Leader}.";
         return new Failure(FailureKind.Unavailable, reason);
     }
 

@@ -36,7 +36,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
             _ => throw new MemberInvariantException($"Unknown bootstrap state {bootstrap.State}."),
         };
 
-    /// <summary>Returns what to tell the operator about the current state, or null if it needs no attention.</summary>
+    /// <summary>Returns the notification for the current state, or null if the state needs no attention.</summary>
     public LifecycleEffect.Notify? DescribeState(BootstrapMachine bootstrap) =>
         bootstrap.State switch
         {
@@ -123,7 +123,7 @@ internal sealed class LifecycleMessages(LifecycleOptions options, MemberEntry se
                 + "settings, and must not have found an existing cluster.";
         var notReady = string.Join(", ", bootstrap.UnreadyMembers);
         var waitingFor = notReady.Length > 0 ? $" Members that are not ready: {notReady}." : "";
-        return $"The cluster is being formed: {reason}{waitingFor}";
+        return $"The cluster is being bootstrapped: {reason}{waitingFor}";
     }
 
     private string DescribeDuplicateCluster(BootstrapMachine bootstrap) =>

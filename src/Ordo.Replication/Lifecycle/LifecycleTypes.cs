@@ -14,7 +14,7 @@ public sealed record LifecycleOptions
     /// <summary>How long a starting member waits for the handshakes of its peers.</summary>
     public required TimeSpan PeerHandshakeTimeout { get; init; }
 
-    /// <summary>Whether an empty data directory may take part in bootstrapping a cluster.</summary>
+    /// <summary>Whether a member with an empty data directory may participate in a bootstrap.</summary>
     public bool AllowsBootstrap { get; init; }
 
     /// <summary>The name of a cluster that a quorum of its members may bootstrap, or an empty string.</summary>
@@ -99,7 +99,7 @@ public enum ShutdownProgress
 /// <param name="Rejection">Why the member accepts no requests, or null if it does.</param>
 /// <param name="IsNewDirectory">Whether the directory belonged to no cluster when it was opened or reset.</param>
 /// <param name="HasFinishedStartup">
-/// Whether the member has accepted requests, or has found after opening its storage that it cannot take part.
+/// Whether the member has accepted requests, or has found after opening its storage that it cannot participate.
 /// </param>
 public sealed record LifecycleStatus(
     MemberPhase Phase,
@@ -138,14 +138,14 @@ public abstract record LifecycleEffect
     /// <summary>Stop the member, answer every request that it has accepted, and close the storage.</summary>
     public sealed record StopMember : LifecycleEffect;
 
-    /// <summary>Tell the operator what has happened.</summary>
+    /// <summary>Log an event for the operator.</summary>
     public sealed record Notify(LifecycleEvent Event, string Message) : LifecycleEffect;
 
     /// <summary>Report the failure because of which the process stops. It is reported at most once.</summary>
     public sealed record ReportFailure(Exception Failure) : LifecycleEffect;
 }
 
-/// <summary>The events that an operator is told about. Each value is the event ID in the server's log.</summary>
+/// <summary>The events that are reported to the operator. Each value is the event ID in the server's log.</summary>
 public enum LifecycleEvent
 {
     None = 0,

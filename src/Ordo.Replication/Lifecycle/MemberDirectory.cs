@@ -50,7 +50,7 @@ public sealed class MemberDirectory : IDisposable
         string settingPrefix = "--"
     )
     {
-        // Loading checks the format version. A directory of another version must be rejected before anything is written.
+        // Loading checks the format version. Another version must be rejected before anything is written.
         _ = AtomicFile.TryLoad(disk, IdentityFileName);
 
         var storageLock = StorageLock.Acquire(disk);
@@ -91,7 +91,7 @@ public sealed class MemberDirectory : IDisposable
         if (Identity.HasEverStarted && !WriteAheadLog.Exists(Disk))
         {
             throw new MemberInvariantException(
-                $"Member {Identity.Member} has started over this directory before, but its log is gone. "
+                $"Member {Identity.Member} has used this directory before, but its log is missing. "
                     + "Put the files back. Without them, the member must not vote."
             );
         }
@@ -212,7 +212,8 @@ public sealed class MemberDirectory : IDisposable
 
         return ClusterConfigurationCodec.TryReadDirectoryIdentity(bytes)
             ?? throw new MemberInvariantException(
-                $"The file '{IdentityFileName}' is whole, but makes no sense to this version of Ordo."
+                $"The file '{IdentityFileName}' has a valid checksum, but this version of Ordo cannot read it. "
+                    + "Run the version that wrote it."
             );
     }
 

@@ -101,7 +101,7 @@ public sealed class MemberLifecycle
 
     private bool IsShuttingDown => _phase >= MemberPhase.Draining;
 
-    /// <summary>Whether nothing is written or dialed any more because of what peers say.</summary>
+    /// <summary>Whether handshakes can no longer cause disk writes or new connections.</summary>
     private bool IsClosedToPeers => _phase >= MemberPhase.Stopping;
 
     /// <summary>Starts dialing the peers and, if the directory belongs to a cluster, recovering the member.</summary>
@@ -135,7 +135,7 @@ public sealed class MemberLifecycle
             case MemberPhase.WaitingForCluster when _bootstrap.IsDiscoveringCluster:
                 UpdateBootstrap(now, _bootstrap.EndDiscoveryAndTryBootstrap);
 
-                // New handshakes tell the peers at once that this member is ready to bootstrap.
+                // New handshakes notify the peers at once that this member is ready to bootstrap.
                 Effects.Enqueue(new LifecycleEffect.ReconnectToPeers(ClosesInboundConnections: false));
                 break;
             case MemberPhase.WaitingForDiskSpace:
@@ -445,9 +445,8 @@ public sealed class MemberLifecycle
     }
 
     /// <summary>
-    /// After a successful handshake with every peer, no member remembers anything that this directory lacks. Waiting
-    /// for that keeps a rolled-back directory from serving anything, provided that a peer who knows better is
-    /// reachable.
+    /// Starts the member once the handshakes with all peers have succeeded. Waiting for them keeps a rolled-back
+    /// directory from serving requests, provided that a peer that can detect the rollback is reachable.
     /// </summary>
     private void StartMemberIfAllPeersAgree()
     {

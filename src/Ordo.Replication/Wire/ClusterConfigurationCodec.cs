@@ -3,7 +3,7 @@ using Ordo.Raft;
 
 namespace Ordo.Replication.Wire;
 
-/// <summary>Rosters and directory identities ↔ bytes, for the greeting and for the directory's own file.</summary>
+/// <summary>Encodes cluster configurations and directory identities for the log, handshakes and files.</summary>
 public static class ClusterConfigurationCodec
 {
     private const int GuidBytes = 16;
@@ -53,7 +53,8 @@ public static class ClusterConfigurationCodec
         new(reader.ReadVarInt64(), reader.ReadBool(), ReadGuid(ref reader));
 
     /// <summary>
-    /// The command of an entry that changes the members: the order reads its head, and members all of it.
+    /// Writes the payload of a configuration change. It starts with the membership, which is the only part that Raft
+    /// reads.
     /// </summary>
     internal static void WriteLogEntry(ByteWriter writer, ClusterConfiguration configuration)
     {
@@ -61,14 +62,14 @@ public static class ClusterConfigurationCodec
         Write(writer, configuration);
     }
 
-    /// <exception cref="MemberInvariantException">It makes no sense to this version.</exception>
+    /// <exception cref="MemberInvariantException">The entry is malformed.</exception>
     public static ClusterConfiguration ReadLogEntry(ReadOnlySpan<byte> command)
     {
         var reader = new ByteReader(command);
         _ = Membership.Read(ref reader);
         return Read(ref reader) is { } configuration && reader.IsFullyConsumed
             ? configuration
-            : throw new MemberInvariantException("An entry that changes the members cannot be read.");
+            : throw new MemberInvariantException("A configuration change in the log is malformed.");
     }
 
     private static IncarnationRecord[] ReadIncarnations(ref ByteReader reader)

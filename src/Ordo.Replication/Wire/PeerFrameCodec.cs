@@ -9,18 +9,19 @@ public enum FrameReadStatus
     Complete,
     Incomplete,
 
-    /// <summary>The bytes are no frame: the connection is of no use any more.</summary>
+    /// <summary>The length or the checksum is invalid. The connection must be closed.</summary>
     Malformed,
 }
 
 /// <summary>
-/// One frame on a peer connection: the payload's length and its CRC-32C, 4 bytes each, little-endian, and the payload.
+/// Encodes the frames of a peer connection. A frame starts with the length and the CRC-32C of its payload, each as 4
+/// little-endian bytes.
 /// </summary>
 public static class PeerFrameCodec
 {
     public const int HeaderBytes = 8; // Length and checksum.
 
-    /// <summary>A batch of half a MiB that one command of 1 MiB closes, with room for what stands around it.</summary>
+    /// <summary>Large enough for a 512 KiB batch plus a final 1 MiB command and all headers.</summary>
     public const int MaxPayloadBytes = (2 * 1024 * 1024) + (64 * 1024);
 
     public static void Write(ByteWriter writer, PeerMessage message)
@@ -30,7 +31,7 @@ public static class PeerFrameCodec
         EndFrame(writer, start);
     }
 
-    /// <summary>Starts a frame; the payload is written next, then comes <see cref="EndFrame"/>.</summary>
+    /// <summary>Starts a frame. Write the payload next, and then pass the result to <see cref="EndFrame"/>.</summary>
     public static int BeginFrame(ByteWriter writer)
     {
         var start = writer.Length;
@@ -57,7 +58,7 @@ public static class PeerFrameCodec
         );
     }
 
-    /// <summary>Takes one frame off the front of what was received.</summary>
+    /// <summary>Reads one frame and removes it from the start of the received bytes.</summary>
     public static FrameReadStatus TryRead(ref ReadOnlySequence<byte> received, out byte[] payload)
     {
         payload = [];
@@ -79,7 +80,8 @@ public static class PeerFrameCodec
             return FrameReadStatus.Incomplete;
         }
 
-        payload = received.Slice(HeaderBytes, length).ToArray(); // A new array: the commands in it live on in the log.
+        // The payload is copied, because the log keeps slices of it after the receive buffer is reused.
+        payload = received.Slice(HeaderBytes, length).ToArray();
         received = received.Slice(HeaderBytes + length);
         return Crc32C.Compute(payload) == BinaryPrimitives.ReadUInt32LittleEndian(header[4..])
             ? FrameReadStatus.Complete

@@ -11,7 +11,7 @@ namespace Ordo.Replication.Wire;
 /// </remarks>
 public static class PeerMessageCodec
 {
-    /// <summary>What fits into a frame at its smallest.</summary>
+    /// <summary>The number of commands of the minimum size that fit in a frame.</summary>
     private const int MaxForwardedCommands = PeerFrameCodec.MaxPayloadBytes / 2;
 
     private enum MessageKind : byte
@@ -61,7 +61,7 @@ public static class PeerMessageCodec
     }
 
     /// <summary>
-    /// Reads one message that fills the whole payload; null when it is malformed or of an unknown kind.
+    /// Reads a message that fills the payload. Returns null if it is malformed or of an unknown kind.
     /// </summary>
     public static PeerMessage? TryRead(ReadOnlyMemory<byte> payload)
     {
@@ -283,7 +283,7 @@ public static class PeerMessageCodec
 
     private static Term ReadTerm(ref ByteReader reader) => RaftEntryCodec.ReadTerm(ref reader);
 
-    /// <summary>What every message of the order begins with: its kind, its term, and its numbers.</summary>
+    /// <summary>Writes the start of a Raft message, which consists of its kind, term and integer fields.</summary>
     private static void WriteKindTermAndFields(
         ByteWriter writer,
         MessageKind kind,
@@ -300,5 +300,5 @@ public static class PeerMessageCodec
     }
 
     private static ArgumentException CreateUnsupportedMessageException(PeerMessage message) =>
-        new($"{message.GetType().Name} does not travel.", nameof(message));
+        new($"{message.GetType().Name} cannot be encoded as a peer message.", nameof(message));
 }

@@ -18,7 +18,7 @@ internal static class ProtobufMapper
     public static void Write(ByteWriter writer, IMessage message) =>
         message.WriteTo(writer.AppendSpan(message.CalculateSize()));
 
-    /// <summary>Parses a message. Returns null if the bytes are not valid protobuf. Unknown fields are ignored.</summary>
+    /// <summary>Parses a message, ignoring unknown fields. Returns null if the bytes are not valid protobuf.</summary>
     public static T? TryParse<T>(MessageParser<T> parser, ReadOnlySpan<byte> bytes)
         where T : class, IMessage<T>
     {

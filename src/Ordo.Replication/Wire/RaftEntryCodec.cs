@@ -3,9 +3,9 @@ using Ordo.Raft;
 
 namespace Ordo.Replication.Wire;
 
-/// <summary>A row of entries ↔ bytes, the same in append messages and in records of the log.</summary>
+/// <summary>Encodes consecutive Raft entries for append messages and log records.</summary>
 /// <remarks>
-/// The count, then term, kind and command of each. Indexes are not written: the entries follow each other.
+/// The count is followed by the term, kind and command of each entry. Indexes are omitted because they are consecutive.
 /// </remarks>
 internal static class RaftEntryCodec
 {
@@ -21,7 +21,8 @@ internal static class RaftEntryCodec
     }
 
     /// <summary>
-    /// Reads the row behind an entry; commands are slices of <paramref name="bytes"/>, which the reader walks.
+    /// Reads the entries that follow <paramref name="prevLogIndex"/>. The commands are slices of
+    /// <paramref name="bytes"/>, which must be the buffer of the reader.
     /// </summary>
     public static RaftEntry[] Read(ref ByteReader reader, ReadOnlyMemory<byte> bytes, LogIndex prevLogIndex)
     {

@@ -73,7 +73,7 @@ internal sealed class Authenticator(
 
         if (isLocalRead)
         {
-            // An operator needs the status most when there is no quorum, so the recovered users have to do then.
+            // An operator needs the status most when there is no quorum. In that case, the users from disk are used.
             await TryCatchUpAsync();
             return null;
         }

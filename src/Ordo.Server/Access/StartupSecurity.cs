@@ -6,18 +6,19 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Access;
 
-/// <summary>
-/// A member that listens on a network: what keeps strangers out, and the first admin of a new cluster.
-/// </summary>
+/// <summary>Checks at startup that the ports are protected, and creates the first admin of a new cluster.</summary>
 internal static partial class StartupSecurity
 {
     private static readonly TimeSpan FirstAdminProposalTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan FirstAdminRetryDelay = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// Warns of a member that strangers can use; a new cluster does not begin like that, unless it is told to.
+    /// Logs a warning if the member listens on a network without mutual TLS, or bootstraps a cluster there without an
+    /// admin.
     /// </summary>
-    /// <exception cref="ServerStartException">It would be a new cluster.</exception>
+    /// <exception cref="ServerStartException">
+    /// A standalone member would bootstrap such a cluster, and <c>--insecure</c> is not set.
+    /// </exception>
     public static void RejectOrWarnIfInsecurelyExposed(
         MemberHost host,
         OrdoMemberOptions options,
@@ -35,20 +36,23 @@ internal static partial class StartupSecurity
         }
 
         var warning =
-            $"Member {options.MemberId} listens at {address}, where whoever reaches its ports can change everything, read what is sent, or pose as a member.";
-        if (isBootstrapping && !options.AllowsInsecureBootstrap && options.SettingNamePrefixInMessages == "--") // A program asks for a new cluster each time, and is warned only.
+            $"Member {options.MemberId} is not secured on {address}. Anyone who can reach its ports can change all "
+            + "data, read the traffic, or impersonate a member.";
+        // An embedded member allows bootstrapping by default and has no --insecure option, so it only logs the warning.
+        var isStandalone = options.SettingNamePrefixInMessages == "--";
+        if (isBootstrapping && !options.AllowsInsecureBootstrap && isStandalone)
         {
             throw new ServerStartException(
-                $"{warning} Set {SettingKeys.TlsCertificate}, {SettingKeys.TlsKey}, {SettingKeys.TlsCa} and {SettingKeys.AdminToken} for a new cluster (docs/SECURITY.md), or start it with --insecure."
+                $"{warning} Set {SettingKeys.TlsCertificate}, {SettingKeys.TlsKey}, {SettingKeys.TlsCa} and "
+                    + $"{SettingKeys.AdminToken} for a new cluster (docs/SECURITY.md), or start it with --insecure."
             );
         }
 
         LogInsecureListener(log, warning);
     }
 
-    /// <summary>
-    /// Orders the first admin of a new cluster; each member asks for the same, and the first one counts.
-    /// </summary>
+    /// <summary>Proposes the first admin of a new cluster, and retries until it exists or the member stops.</summary>
+    /// <remarks>Every member proposes this command. Only the first one to be applied has an effect.</remarks>
     public static async Task ProposeFirstAdminAsync(MemberHost host, string token)
     {
         var admin = Authenticator.CreateFirstAdmin(token);

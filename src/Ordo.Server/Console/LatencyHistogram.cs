@@ -3,12 +3,12 @@ using System.Numerics;
 namespace Ordo.Server.WebConsole;
 
 /// <summary>
-/// Counts times in buckets of an eighth of a power of two, so that a quantile is right to within 12 %.
+/// A histogram of latencies. Each power of two has eight buckets, so a percentile is accurate to 12.5%.
 /// </summary>
 internal sealed class LatencyHistogram
 {
     private const int BucketsPerOctave = 8;
-    private const int OctaveCount = 30; // Of microseconds: up to a quarter of an hour.
+    private const int OctaveCount = 30; // 2^30 microseconds are about 18 minutes.
     private readonly int[] _bucketCounts = new int[OctaveCount * BucketsPerOctave];
 
     public void Add(double seconds)
@@ -20,9 +20,7 @@ internal sealed class LatencyHistogram
         );
     }
 
-    /// <summary>
-    /// Empties the counts, and gives the times that 50 and 99 of a hundred were below; null when there were none.
-    /// </summary>
+    /// <summary>Returns the 50th and 99th percentiles, or null without samples, and clears the histogram.</summary>
     public (double P50Ms, double P99Ms)? GetPercentilesAndReset()
     {
         var counts = Array.ConvertAll(_bucketCounts, _ => 0);
@@ -35,7 +33,7 @@ internal sealed class LatencyHistogram
         return total == 0 ? null : (GetLatencyMsAtRank(counts, total * 0.5), GetLatencyMsAtRank(counts, total * 0.99));
     }
 
-    /// <summary>The upper end of the bucket in which the count reaches a rank, in milliseconds.</summary>
+    /// <summary>Returns the upper bound of the bucket that contains the sample with the given rank.</summary>
     private static double GetLatencyMsAtRank(int[] counts, double rank)
     {
         var bucket = 0;

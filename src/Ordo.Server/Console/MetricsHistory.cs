@@ -9,9 +9,8 @@ using Ordo.Server.Http;
 namespace Ordo.Server.WebConsole;
 
 /// <summary>
-/// The last hour as this member saw it, for the charts of its page: a sample each ten seconds, kept in memory.
+/// Samples the member's metrics every ten seconds, and keeps the last hour in memory for the status page.
 /// </summary>
-/// <remarks>It listens to the member's meter, as any program could.</remarks>
 internal sealed class MetricsHistory : IDisposable
 {
     private const int MaxSamples = 360;
@@ -61,10 +60,8 @@ internal sealed class MetricsHistory : IDisposable
         _sampleTimer = time.CreateTimer(_ => RecordSample(), null, SampleInterval, SampleInterval);
     }
 
-    /// <summary>
-    /// What happened within ten seconds, a second; and the times in milliseconds, null when nobody asked for anything.
-    /// </summary>
-    /// <param name="LeaderId">Who led at their end; 0 for nobody.</param>
+    /// <summary>The rates and latencies of one interval. The latencies are null if it had no requests.</summary>
+    /// <param name="LeaderId">The leader at the end of the interval, or 0 if no leader was known.</param>
     private sealed record MetricsSample(
         double IdsPerSecond,
         double MessagesPerSecond,
@@ -73,7 +70,7 @@ internal sealed class MetricsHistory : IDisposable
         int LeaderId
     );
 
-    /// <summary>The page reads it, and nobody else: it may change with the page.</summary>
+    /// <summary>Maps the endpoint for the charts. It is private to the status page, so its format may change.</summary>
     public void MapEndpoint(IEndpointRouteBuilder routes) =>
         routes.MapGet("/status.json", WriteHistoryResponseAsync).RequireAnyUser();
 
@@ -87,11 +84,10 @@ internal sealed class MetricsHistory : IDisposable
     {
         lock (_lock)
         {
-            (
-                _latestValueByMetricName[IdsMetricName],
-                _latestValueByMetricName[MessagesMetricName],
-                _latestValueByMetricName[LeaderIdMetricName]
-            ) = (_previousCounters.Ids, _previousCounters.Messages, 0); // A member that takes no part tells none of them.
+            // A member that is not running reports no measurements, so these values remain in that case.
+            _latestValueByMetricName[IdsMetricName] = _previousCounters.Ids;
+            _latestValueByMetricName[MessagesMetricName] = _previousCounters.Messages;
+            _latestValueByMetricName[LeaderIdMetricName] = 0;
             _meterListener.RecordObservableInstruments();
             var (timestamp, seconds) = (
                 _time.GetTimestamp(),
@@ -120,7 +116,7 @@ internal sealed class MetricsHistory : IDisposable
         }
     }
 
-    /// <summary>A member that begins anew in its process counts from 0 again.</summary>
+    /// <summary>Returns the increase of a counter, which resets if the member restarts within its process.</summary>
     private static double GetCounterDelta(double current, double previous) =>
         current < previous ? current : current - previous;
 

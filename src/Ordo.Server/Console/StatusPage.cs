@@ -5,12 +5,13 @@ using Microsoft.AspNetCore.Routing;
 
 namespace Ordo.Server.WebConsole;
 
-/// <summary>The pages of the cluster and of the registers, in plain HTML with one style sheet.</summary>
+/// <summary>Serves the static files of the status page and the register page.</summary>
 internal static class StatusPage
 {
-    /// <summary>The page loads nothing from elsewhere and runs no other script than its own.</summary>
+    /// <summary>Allows the pages to load scripts and other resources only from this member.</summary>
     private const string ContentSecurityPolicy =
-        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; frame-ancestors 'none'";
+        "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
+        + "frame-ancestors 'none'";
 
     public static void MapEndpoints(IEndpointRouteBuilder routes)
     {

@@ -1,8 +1,8 @@
-// Draws the last hour as this member saw it: small charts of SVG that say in words what they show, too.
+// Draws this member's metrics of the last hour as SVG charts, each with a label for screen readers.
 
 import { getJson, needsToken, onTokenEntered } from './api.js';
 
-const minSamples = 30; // Samples, so that a member that has just started does not fill the width with one of them.
+const minSamples = 30; // A shorter history is padded, so that one sample does not fill the chart.
 const byId = id => document.getElementById(id);
 const numberFormat = new Intl.NumberFormat('en', { maximumSignificantDigits: 3, notation: 'compact' });
 const timeFormat = new Intl.DateTimeFormat(undefined, { hour: '2-digit', minute: '2-digit' });
@@ -15,14 +15,14 @@ const createSvgElement = (name, attributes) => {
   return element;
 };
 
-// A chart is as wide as it has samples and 1 high; the page stretches it.
+// The view box is one unit high and one unit wide per sample. CSS stretches it.
 const renderChart = (id, width, label, shapes) => {
   const chart = createSvgElement('svg', { viewBox: `0 0 ${width} 1`, preserveAspectRatio: 'none', role: 'img', 'aria-label': label });
   chart.append(...shapes);
   byId(id).querySelector('.plot').replaceChildren(chart);
 };
 
-// What stays the same, from one sample to another. Where a member did not run, or nobody asked for anything, there is nothing to show.
+// Groups adjacent matching samples into runs. A null sample has no data and ends the run.
 const groupRuns = (values, isSame) => values.reduce((runs, value, index) => {
   const last = runs.at(-1);
   if (value === null) {
@@ -45,15 +45,15 @@ const createLinePaths = (values, scale, className, isFilled) => groupRuns(values
 const renderRateChart = (id, name, values) => {
   const max = maxValue(values);
   byId(id).querySelector('.summary').textContent = max > 0 ? `up to ${formatValue(max, '/s')}` : '';
-  renderChart(id, values.length, `${name}: ${formatValue(values.at(-1), ' a second')} now, ${formatValue(max, '')} at most.`, createLinePaths(values, value => max > 0 ? value / max : 0, 'line', true));
+  renderChart(id, values.length, `${name}: ${formatValue(values.at(-1), ' per second')} now, ${formatValue(max, '')} at most.`, createLinePaths(values, value => max > 0 ? value / max : 0, 'line', true));
 };
 
-// Times are shown by their orders of magnitude: a pause of a second leaves the milliseconds of all others to be seen.
+// The scale is logarithmic, so that a spike does not hide the normal latencies.
 const renderLatencyChart = ({ p50Ms, p99Ms }) => {
   const [min, max] = [0.1, Math.max(10, maxValue(p99Ms))];
   const scale = value => Math.max(0, Math.log(value / min) / Math.log(max / min));
   byId('latency').querySelector('.summary').textContent = maxValue(p99Ms) > 0 ? `up to ${formatValue(maxValue(p99Ms), ' ms')}` : '';
-  renderChart('latency', p50Ms.length, `Latency: half of the requests take ${formatValue(p50Ms.at(-1), ' ms')} at most now, 99 of 100 take ${formatValue(p99Ms.at(-1), ' ms')}.`,
+  renderChart('latency', p50Ms.length, `Latency: the median is ${formatValue(p50Ms.at(-1), ' ms')}, and the 99th percentile is ${formatValue(p99Ms.at(-1), ' ms')}.`,
     [...createLinePaths(p99Ms, scale, 'line p99', false), ...createLinePaths(p50Ms, scale, 'line', false)]);
 };
 
@@ -65,20 +65,20 @@ const renderLeaderChart = ({ leader, formatSampleTime }) => {
   figure.querySelector('.member-labels').replaceChildren(...memberIds.map(id => Object.assign(document.createElement('span'), { textContent: id })));
   const changes = leaderRuns.filter(({ value }) => value > 0).length - 1;
   figure.querySelector('.summary').textContent = changes > 0 ? `${changes} ${changes > 1 ? 'changes' : 'change'}` : '';
-  renderChart('leadership', leader.length, `Who led: ${leaderRuns.slice(-10).map(({ value, start }) => `${value > 0 ? `member ${value}` : 'nobody'} from ${formatSampleTime(start)}`).join(', ')}.`,
+  renderChart('leadership', leader.length, `Leaders: ${leaderRuns.slice(-10).map(({ value, start }) => `${value > 0 ? `member ${value}` : 'no leader'} from ${formatSampleTime(start)}`).join(', ')}.`,
     leaderRuns.map(({ value, start, end }) => createSvgElement('rect', value > 0
       ? { x: start, width: end - start, y: (memberIds.indexOf(value) + 0.5) / memberIds.length - height / 2, height, class: 'has-leader' }
       : { x: start, width: end - start, y: 0, height: 1, class: 'no-leader' })));
 };
 
-// The figures beside the names are those of now, or of the moment that somebody points at.
+// Shows the values of the sample under the pointer, or else of the latest sample.
 const renderValues = (series, hoveredIndex) => {
   const index = hoveredIndex ?? series.leader.length - 1;
   const setValues = (id, ...texts) => byId(id).querySelectorAll('.value').forEach((element, position) => { element.textContent = texts[position]; });
   setValues('ids', formatValue(series.ids[index], '/s'));
   setValues('messages', formatValue(series.messages[index], '/s'));
   setValues('latency', formatValue(series.p50Ms[index], ''), formatValue(series.p99Ms[index], ' ms'));
-  setValues('leadership', series.leader[index] ? `member ${series.leader[index]}` : series.leader[index] === 0 ? 'nobody' : '–');
+  setValues('leadership', series.leader[index] ? `member ${series.leader[index]}` : series.leader[index] === 0 ? 'no leader' : '–');
   byId('time-label').textContent = hoveredIndex === null ? `from ${series.formatSampleTime(0)}` : `at ${series.formatSampleTime(index)}`;
   byId('history').classList.toggle('hovered', hoveredIndex !== null);
   byId('history').style.setProperty('--cursor-x', `${100 * (index + 0.5) / series.leader.length}%`);
@@ -92,7 +92,7 @@ const renderCharts = response => {
   series = Object.fromEntries(['ids', 'messages', 'p50Ms', 'p99Ms', 'leader'].map(name => [name, [...padding, ...response[name]]]));
   const count = series.ids.length;
   series.formatSampleTime = index => timeFormat.format(now - (count - index) * response.intervalMs);
-  renderRateChart('ids', 'Ids', series.ids);
+  renderRateChart('ids', 'IDs', series.ids);
   renderRateChart('messages', 'Messages', series.messages);
   renderLatencyChart(series);
   renderLeaderChart(series);

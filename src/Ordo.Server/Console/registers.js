@@ -1,4 +1,4 @@
-// Shows what became of the numbers of a sequence. What is shown stands in the address, so that it can be sent to somebody.
+// Shows the register of a sequence. The selection is kept in the URL, so that it can be shared.
 
 import { getJson, onTokenEntered, request } from './api.js';
 
@@ -18,7 +18,7 @@ const renderNumbers = numbers => {
   byId('numbers').replaceChildren(...numbers.map(entry => {
     const tr = document.createElement('tr');
     tr.className = entry.reason === null ? '' : 'void';
-    tr.append(createCell(entry.number), createCell(entry.date ?? 'forgotten'), createCell(entry.time && new Date(entry.time).toLocaleString()), createCell(entry.key), createCell(entry.reason));
+    tr.append(createCell(entry.number), createCell(entry.date ?? 'unknown'), createCell(entry.time && new Date(entry.time).toLocaleString()), createCell(entry.key), createCell(entry.reason));
     return tr;
   }));
   byId('register').hidden = false;
@@ -45,7 +45,7 @@ const renderPage = async () => {
   document.querySelector('[name=number]').value = number ?? '';
   const { periods = [], format } = await getJson(path);
   if (!format) {
-    throw new Error(`'${name}' has no format, and so no register.`);
+    throw new Error(`'${name}' has no format, so it has no register.`);
   }
   const period = periods.find(candidate => candidate.period === query.get('period')) ?? periods.at(-1);
   document.querySelector('[name=period]').replaceChildren(...periods.map(candidate => new Option(candidate.period, candidate.period, false, candidate === period)).reverse());
@@ -59,7 +59,7 @@ const renderPage = async () => {
 const downloadCsv = async () => {
   const response = await request(`${path}/register`, { type: 'text/csv' });
   if (!response.ok) {
-    return refresh(); // Which says why.
+    return refresh(); // Refreshing displays the error.
   }
   const link = document.createElement('a');
   link.href = URL.createObjectURL(await response.blob());

@@ -25,7 +25,7 @@ const createMemberRow = (member, maxApplied) => {
   const isLagKnown = member.applied > 0 && member.role !== 'unreachable';
   const address = createCell('');
   const link = document.createElement('a');
-  link.href = `${location.protocol}//${member.address}/`; // All members speak TLS, or none.
+  link.href = `${location.protocol}//${member.address}/`; // Assumes that all members use the same scheme.
   link.textContent = member.address;
   address.append(link);
   return createRow(
@@ -46,7 +46,7 @@ const renderCluster = cluster => {
   const summary = isExternal ? `The log is in ${backend.name}, which is ${backend.healthy ? 'healthy' : 'unhealthy'}`
     : cluster.leader === null ? 'No leader'
     : `Member ${cluster.leader} leads in term ${cluster.term}`;
-  state.textContent = `${summary} · ${reachable} of ${cluster.members.length} members heard of lately`;
+  state.textContent = `${summary} · ${reachable} of ${cluster.members.length} members reachable`;
   state.classList.toggle('error', !backend.healthy || reachable < cluster.members.length);
 };
 
@@ -54,7 +54,7 @@ const renderSequences = ({ sequences }) => {
   const visibleSequences = sequences.slice(0, maxSequences);
   byId('sequences').replaceChildren(...visibleSequences.map(sequence =>
     createRow(createCell(sequence.name), createCell(sequence.last, 'number'), createCell(sequence.step, 'number'))));
-  byId('sequences-note').textContent = sequences.length > maxSequences ? `The first ${maxSequences}; /v1/sequences has them all.`
+  byId('sequences-note').textContent = sequences.length > maxSequences ? `Showing the first ${maxSequences}. See /v1/sequences for all.`
     : sequences.length === 0 ? 'None yet. Try: ordo next tickets' : '';
 };
 
@@ -65,7 +65,7 @@ const refreshSequences = async () => {
     if (!(error instanceof ApiError)) {
       throw error;
     }
-    byId('sequences-note').textContent = error.message; // A user may see the cluster without permission to list sequences.
+    byId('sequences-note').textContent = error.message; // The user may lack permission to list sequences.
   }
 };
 
@@ -77,7 +77,7 @@ const refresh = async () => {
     renderCluster(await getJsonWithTimeout('v1/cluster'));
     await refreshSequences();
   } catch (error) {
-    byId('state').textContent = error instanceof ApiError ? error.message : 'This member does not answer.';
+    byId('state').textContent = error instanceof ApiError ? error.message : 'This member is not responding.';
     byId('state').classList.add('error');
   }
 };

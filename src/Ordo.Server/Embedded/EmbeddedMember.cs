@@ -11,7 +11,8 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Embedded;
 
 /// <summary>
-/// The program's member: it starts before every other hosted service and stops after them, so that they may take ids.
+/// Runs a member inside an application. It starts before the other hosted services and stops after them, so that they
+/// can use it for their whole lifetime.
 /// </summary>
 internal sealed partial class EmbeddedMember(
     IConfiguration configuration,
@@ -35,16 +36,14 @@ internal sealed partial class EmbeddedMember(
 
     public InProcessTransport Transport { get; } = new();
 
-    /// <summary>Loaded on first use, because the client needs the timeout and can precede the start.</summary>
+    /// <summary>The options, loaded on first use because the client can be created before the member starts.</summary>
     private OrdoMemberOptions Options => LazyInitializer.EnsureInitialized(ref _options, LoadOptions);
 
     /// <summary>Creates the application's client. The member closes the client's sessions before it stops.</summary>
     public OrdoClient CreateClient() =>
         _client = new OrdoClient(InProcessTransport.CreateClientSettings(Options.Timeout), Transport);
 
-    /// <summary>
-    /// Opens the directory and the ports that are asked for, and waits until the member takes requests.
-    /// </summary>
+    /// <summary>Opens the data directory and the configured ports, and starts the member.</summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {
         var options = Options;
@@ -67,8 +66,8 @@ internal sealed partial class EmbeddedMember(
             await Task.WhenAny(host.BootstrapDecidedTask, host.StopReasonTask).WaitAsync(cancellationToken);
         }
 
-        // It waits for no leader and for no new cluster: programs that start one after the other would wait for each
-        // other.
+        // Do not wait for a leader or for other members to bootstrap. Applications that are started one after another
+        // would deadlock.
         if (host.BootstrapState == BootstrapState.Bootstrapped)
         {
             await Task.WhenAny(host.StartupFinishedTask, host.StopReasonTask).WaitAsync(cancellationToken);
@@ -150,7 +149,7 @@ internal sealed partial class EmbeddedMember(
             Transport.BeginShutdown($"The member in this process has failed: {reason}");
             Transport.EndStreams();
             LogMemberFailed(Id, LineSanitizer.Sanitize(reason));
-            Environment.ExitCode = 1; // Whoever watches the process learns that this was no stop that somebody asked for.
+            Environment.ExitCode = 1; // Lets a service manager distinguish this failure from a requested stop.
             lifetime.StopApplication();
         }
     }
@@ -158,20 +157,24 @@ internal sealed partial class EmbeddedMember(
     [LoggerMessage(
         EventId = 40,
         Level = LogLevel.Information,
-        Message = "Member {Member} runs in this process, with its data in {Directory}."
+        Message = "Started embedded member {Member} with the data directory {Directory}."
     )]
     private partial void LogStarted(int member, string directory);
 
     [LoggerMessage(
         EventId = 41,
         Level = LogLevel.Critical,
-        Message = "Member {Member} cannot go on, and the program stops with it: {Reason}"
+        Message = "Stopping the application because member {Member} failed: {Reason}"
     )]
     private partial void LogMemberFailed(int member, string reason);
 }
 
-/// <summary>What a program sets beside the configuration.</summary>
+/// <summary>A callback that changes the options after they are read from the configuration.</summary>
 internal sealed record MemberOptionsConfigurator(Action<OrdoMemberOptions> Apply);
 
-/// <summary>The member of a program ended while it started; the message is one line and says why.</summary>
+/// <summary>
+/// The exception that starting the host throws if the embedded member stops during startup, for example because it
+/// cannot recover its log.
+/// </summary>
+/// <param name="message">One line that states why the member stopped.</param>
 public sealed class MemberStoppedException(string message) : Exception(message);

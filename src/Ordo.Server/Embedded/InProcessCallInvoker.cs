@@ -30,7 +30,6 @@ internal sealed class InProcessCallInvoker(
     private static readonly Task<Metadata> NoHeaders = Task.FromResult(Metadata.Empty);
 
     private readonly OperationHost _host = new(member, requestTimeout, Memory: null, stopping);
-    private readonly ClientConnection _connection = new("in-process");
 
     public override TResponse BlockingUnaryCall<TRequest, TResponse>(
         Method<TRequest, TResponse> method,
@@ -143,7 +142,7 @@ internal sealed class InProcessCallInvoker(
             deliversInline,
             async (replies, cancellation) =>
             {
-                using var context = new OperationCall(_host, Caller.System, _connection)
+                using var context = new OperationCall(_host, Caller.System)
                 {
                     Deadline = options.Deadline ?? DateTime.MaxValue,
                     Cancellation = cancellation,

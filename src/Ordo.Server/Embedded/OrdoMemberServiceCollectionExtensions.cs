@@ -8,19 +8,32 @@ using Ordo.Server.Options;
 
 namespace Microsoft.Extensions.DependencyInjection;
 
-/// <summary>Hosts a member in a program of the generic host or ASP.NET Core.</summary>
+/// <summary>Extension methods that embed an Ordo member in a .NET Generic Host or ASP.NET Core application.</summary>
 public static class OrdoMemberServiceCollectionExtensions
 {
     /// <summary>
-    /// Hosts one member in this program and registers <see cref="IOrdoClient"/> on it, without a socket.
+    /// Embeds a member in the application, and registers a singleton <see cref="IOrdoClient"/> that calls it
+    /// in-process.
     /// </summary>
-    /// <remarks>
-    /// Without configuration it is a cluster of one, with its data in <c>ordo-data/member-1</c> below the content root.
-    /// </remarks>
-    /// <param name="builder">The program's builder.</param>
+    /// <remarks>Without configuration, the member forms a single-member cluster, opens no port, and stores its data in
+    /// <c>ordo-data/member-1</c> under the content root. For its lifetime and startup errors, see
+    /// <see cref="AddOrdoMember(IServiceCollection, Action{OrdoMemberOptions})"/>.</remarks>
+    /// <typeparam name="TBuilder">The type of the application builder.</typeparam>
+    /// <param name="builder">The application builder.</param>
     /// <param name="configure">
-    /// Sets what the section <c>Ordo</c> of the configuration does not; it has the last word.
+    /// An optional callback that changes the options. It overrides the <c>Ordo</c> configuration section.
     /// </param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="builder"/> is null.</exception>
+    /// <example>
+    /// <code>
+    /// var builder = WebApplication.CreateBuilder(args);
+    /// builder.AddOrdoMember();
+    /// var app = builder.Build();
+    /// app.MapPost("/tickets", async (IOrdoClient ordo) => await ordo.GetSequence("tickets").NextAsync());
+    /// app.Run();
+    /// </code>
+    /// </example>
     public static TBuilder AddOrdoMember<TBuilder>(this TBuilder builder, Action<OrdoMemberOptions>? configure = null)
         where TBuilder : IHostApplicationBuilder
     {
@@ -30,16 +43,32 @@ public static class OrdoMemberServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Hosts one member in this program and registers <see cref="IOrdoClient"/> on it, without a socket.
+    /// Embeds a member in the application, and registers a singleton <see cref="IOrdoClient"/> that calls it
+    /// in-process.
     /// </summary>
     /// <remarks>
-    /// The host starts it before every other hosted service and stops it after them. Called again, it only adds a
-    /// setup.
+    /// <para>
+    /// The member starts before ordinary hosted services and stops after them. Calling this method again adds another
+    /// <paramref name="configure"/> callback, but no second member.
+    /// </para>
+    /// <para>
+    /// Starting the host throws <see cref="ConfigurationException"/> for invalid options,
+    /// <see cref="ServerStartException"/> for an unusable data directory, certificate or port, and
+    /// <see cref="MemberStoppedException"/> if the member stops during startup. If the member fails later, it stops the
+    /// application with exit code 1.
+    /// </para>
     /// </remarks>
-    /// <param name="services">The program's services.</param>
+    /// <param name="services">The services of the application.</param>
     /// <param name="configure">
-    /// Sets what the section <c>Ordo</c> of the configuration does not; it has the last word.
+    /// An optional callback that changes the options. It overrides the <c>Ordo</c> configuration section.
     /// </param>
+    /// <returns>The same service collection, so that calls can be chained.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="services"/> is null.</exception>
+    /// <example>
+    /// <code>
+    /// services.AddOrdoMember(options => options.DataDirectory = "/var/lib/shop/ordo");
+    /// </code>
+    /// </example>
     public static IServiceCollection AddOrdoMember(
         this IServiceCollection services,
         Action<OrdoMemberOptions>? configure = null
@@ -63,14 +92,25 @@ public static class OrdoMemberServiceCollectionExtensions
         return services;
     }
 
-    /// <summary>
-    /// Adds a check: healthy while the program's member knows a leader and passes a barrier within an election
-    /// time-out, and while no replica that uses the member is stuck.
-    /// </summary>
-    /// <param name="builder">The program's checks.</param>
-    /// <param name="name">The name of the check.</param>
-    /// <param name="failureStatus">What a member that is not ready means for the program. Default: unhealthy.</param>
-    /// <param name="tags">The tags of the check.</param>
+    /// <summary>Adds a health check for the embedded member, which must be registered separately.</summary>
+    /// <remarks>
+    /// The check passes if the member is ready and no replica that uses it is stuck on a message. A ready member
+    /// accepts commands and completes a linearizable read within the maximum election timeout.
+    /// </remarks>
+    /// <param name="builder">The health checks builder.</param>
+    /// <param name="name">The name of the health check.</param>
+    /// <param name="failureStatus">
+    /// The status to report if the check fails, or null for <see cref="HealthStatus.Unhealthy"/>.
+    /// </param>
+    /// <param name="tags">Optional tags by which health checks can be filtered.</param>
+    /// <returns>The same builder, so that calls can be chained.</returns>
+    /// <exception cref="ArgumentNullException"><paramref name="builder"/> is null.</exception>
+    /// <example>
+    /// <code>
+    /// builder.AddOrdoMember();
+    /// builder.Services.AddHealthChecks().AddOrdoMember(tags: ["ready"]);
+    /// </code>
+    /// </example>
     public static IHealthChecksBuilder AddOrdoMember(
         this IHealthChecksBuilder builder,
         string name = "ordo-member",

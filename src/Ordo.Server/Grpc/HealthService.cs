@@ -6,7 +6,8 @@ using static Grpc.Health.V1.HealthCheckResponse.Types;
 namespace Ordo.Server.Grpc;
 
 /// <summary>
-/// <c>grpc.health.v1.Health</c>: what <c>/health/ready</c> says, looked up only when somebody asks or watches.
+/// Implements <c>grpc.health.v1.Health</c> with the readiness probe of <c>/health/ready</c>. The probe runs only while
+/// a client checks or watches.
 /// </summary>
 internal sealed class HealthService(OperationHost host) : Health.HealthBase
 {
@@ -25,7 +26,7 @@ internal sealed class HealthService(OperationHost host) : Health.HealthBase
             var status => new HealthCheckResponse { Status = status },
         };
 
-    /// <summary>Tells each change, and ends with the member.</summary>
+    /// <summary>Sends the status and each change of it, until the client cancels or the member stops.</summary>
     public override async Task Watch(
         HealthCheckRequest request,
         IServerStreamWriter<HealthCheckResponse> responseStream,

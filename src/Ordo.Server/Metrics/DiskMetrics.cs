@@ -2,15 +2,15 @@ using System.Diagnostics.Metrics;
 
 namespace Ordo.Server.Metrics;
 
-/// <summary>The file system that holds a member's data.</summary>
+/// <summary>Measures the file system that holds a member's data directory.</summary>
 internal sealed class DiskMetrics(string directory)
 {
-    // Elsewhere than on Windows any directory stands for its file system.
+    // Windows needs the root of the drive. Other systems accept any directory of the file system.
     private readonly string _drivePath = OperatingSystem.IsWindows()
         ? Path.GetPathRoot(Path.GetFullPath(directory))!
         : Path.GetFullPath(directory);
 
-    /// <summary>Adds what it tells to the meter of its member.</summary>
+    /// <summary>Adds the disk gauges to a member's meter.</summary>
     public void RegisterInstruments(Meter meter)
     {
         meter.CreateObservableGauge(
@@ -19,7 +19,7 @@ internal sealed class DiskMetrics(string directory)
                 GetFileSystemType() is { } format
                     ? [new Measurement<int>(1, new KeyValuePair<string, object?>("fstype", format))]
                     : Array.Empty<Measurement<int>>(),
-            description: "Always 1; the label is the type of the file system of the data directory."
+            description: "Always 1. The label is the file system type of the data directory."
         );
         meter.CreateObservableGauge(
             "ordo.disk.free",
@@ -29,10 +29,10 @@ internal sealed class DiskMetrics(string directory)
         );
     }
 
-    /// <summary>The bytes that this process may still write there; null when the system does not tell.</summary>
+    /// <summary>Returns the free bytes that are available to this process, or null if the query fails.</summary>
     public long? GetFreeBytes() => QueryDrive(drive => (long?)drive.AvailableFreeSpace);
 
-    /// <summary>The type of the file system, such as <c>ext4</c>; null when the system does not tell.</summary>
+    /// <summary>Returns the file system type, such as <c>ext4</c>, or null if the query fails.</summary>
     public string? GetFileSystemType() => QueryDrive(drive => drive.DriveFormat);
 
     private T? QueryDrive<T>(Func<DriveInfo, T> query)
@@ -43,7 +43,7 @@ internal sealed class DiskMetrics(string directory)
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            return default; // The directory is gone, or its disk is: the member itself finds that out.
+            return default; // The storage layer detects and reports a missing directory or disk.
         }
     }
 }

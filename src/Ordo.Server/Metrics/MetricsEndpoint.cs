@@ -7,7 +7,7 @@ using Ordo.Server.Access;
 namespace Ordo.Server.Metrics;
 
 /// <summary>
-/// <c>GET /metrics</c>: what the member and its process measure, for Prometheus (docs/OPERATIONS.md).
+/// Serves the metrics of the member and its process at <c>GET /metrics</c>, in the Prometheus format.
 /// </summary>
 internal sealed class MetricsEndpoint(RequestDelegate exporter)
 {
@@ -24,8 +24,10 @@ internal sealed class MetricsEndpoint(RequestDelegate exporter)
             .WithSummary("Get the member's metrics in the Prometheus format");
     }
 
-    /// <remarks>The exporter writes <c>name{} 1</c> where there is no label. Prometheus takes that for <c>name 1</c>,
-    /// but scripts that take lines apart know the figures by the name alone.</remarks>
+    /// <remarks>
+    /// The exporter writes <c>name{} 1</c> for a metric without labels. This method removes the empty braces, so that
+    /// scripts can match a metric by its name alone. Prometheus accepts both forms.
+    /// </remarks>
     private async Task HandleAsync(HttpContext context)
     {
         var originalBody = context.Response.Body;

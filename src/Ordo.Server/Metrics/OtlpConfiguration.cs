@@ -5,22 +5,24 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Metrics;
 
-/// <summary>The collector of OpenTelemetry that a member of a process of its own tells everything.</summary>
-/// <remarks>The setting says where it is, or else the variable that the standard names for it. All the rest (protocol,
-/// headers, intervals, sampling) the library reads from such variables itself.</remarks>
+/// <summary>Configures the export of telemetry from a standalone member to an OpenTelemetry collector.</summary>
+/// <remarks>
+/// The endpoint comes from Ordo's setting, or else from the standard environment variable. The OpenTelemetry SDK reads
+/// the protocol, headers, intervals and sampling from the other <c>OTEL_</c> variables.
+/// </remarks>
 internal static class OtlpConfiguration
 {
     private const string EnvironmentVariablePrefix = "OTEL_";
     private const string EndpointVariable = "OTEL_EXPORTER_OTLP_ENDPOINT";
     private const string SdkDisabledVariable = "OTEL_SDK_DISABLED";
 
-    /// <summary>Where it is; empty for none.</summary>
+    /// <summary>Returns the endpoint of the collector, or an empty string if the export is disabled.</summary>
     public static string GetEndpoint(OrdoMemberOptions options) =>
         bool.TryParse(Environment.GetEnvironmentVariable(SdkDisabledVariable), out var isDisabled) && isDisabled ? ""
         : options.OtlpEndpoint.Length > 0 ? options.OtlpEndpoint
         : Environment.GetEnvironmentVariable(EndpointVariable) ?? "";
 
-    /// <summary>What the library is to read.</summary>
+    /// <summary>Adds the endpoint and the <c>OTEL_</c> variables to the configuration that the SDK reads.</summary>
     public static void Configure(IConfigurationBuilder configuration, string endpoint)
     {
         var variables = new ConfigurationBuilder()
@@ -34,7 +36,7 @@ internal static class OtlpConfiguration
         configuration.AddInMemoryCollection([.. variables, new(EndpointVariable, endpoint)]);
     }
 
-    /// <summary>Who tells: the member by its address, unless the variables say otherwise.</summary>
+    /// <summary>Identifies the member by its API address, unless environment variables override that.</summary>
     public static void ConfigureResource(ResourceBuilder resource, OrdoMemberOptions options) =>
         resource
             .AddService(

@@ -3,11 +3,11 @@ using System.Diagnostics.Metrics;
 
 namespace Ordo.Server.Metrics;
 
-/// <summary>
-/// What the process of a member takes, under the names that /metrics has had for it from the beginning.
-/// </summary>
-/// <remarks>The runtime's own meter tells nearly the same (<c>dotnet_process_cpu_time_seconds_total</c>). A program
-/// with a member inside takes those: this meter is for /metrics alone.</remarks>
+/// <summary>Measures the CPU and memory usage of the process, under the names that Ordo documents.</summary>
+/// <remarks>
+/// The .NET runtime has similar metrics, such as <c>dotnet_process_cpu_time_seconds_total</c>. An application that
+/// embeds a member should use those.
+/// </remarks>
 internal static class ProcessMetrics
 {
     private static readonly Meter Meter = CreateMeter();
@@ -53,7 +53,7 @@ internal static class ProcessMetrics
             "dotnet.gc.pause",
             () => GC.GetTotalPauseDuration().TotalSeconds,
             "s",
-            "How long collections stopped the process."
+            "Total time for which garbage collections paused the process."
         );
         meter.CreateObservableGauge(
             "dotnet.gc.collections",
@@ -64,7 +64,7 @@ internal static class ProcessMetrics
                         GC.CollectionCount(generation),
                         new KeyValuePair<string, object?>("generation", $"{generation}")
                     )),
-            description: "Collections since the process started."
+            description: "Garbage collections since the process started."
         );
         return meter;
     }

@@ -9,14 +9,15 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Metrics;
 
 /// <summary>
-/// Has OpenTelemetry gather what a member, its faces and the runtime measure, for /metrics and for a collector.
+/// Configures OpenTelemetry to export the metrics of a member, its front ends and the .NET runtime, both at /metrics
+/// and to an optional collector.
 /// </summary>
 internal static class TelemetrySetup
 {
     private const string AspNetCoreMeterName = "Microsoft.AspNetCore.Hosting";
     private const string RuntimeMeterName = "System.Runtime";
 
-    /// <param name="otlpEndpoint">Where a collector is that wants the same; empty for none.</param>
+    /// <param name="otlpEndpoint">The endpoint of the collector, or an empty string for no collector.</param>
     public static void AddServices(
         WebApplicationBuilder builder,
         Meter memberMeter,
@@ -31,9 +32,12 @@ internal static class TelemetrySetup
                     .AddMeter(MemberMetrics.MeterName, AspNetCoreMeterName, RuntimeMeterName, ProcessMetrics.MeterName)
                     .AddPrometheusExporter(exporter =>
                     {
-                        exporter.ScopeInfoEnabled = false; // A label otel_scope_name on every line would split what was one series before.
+                        // An otel_scope_name label would change the identity of every time series.
+                        exporter.ScopeInfoEnabled = false;
                         exporter.TargetInfoEnabled = false;
-                        exporter.ScrapeResponseCacheDurationMilliseconds = 0; // Whoever asks twice, before and after, wants to see the difference.
+
+                        // Two scrapes in quick succession must show what changed between them.
+                        exporter.ScrapeResponseCacheDurationMilliseconds = 0;
                     })
             );
         builder.Services.ConfigureOpenTelemetryMeterProvider(
@@ -55,14 +59,14 @@ internal static class TelemetrySetup
     }
 
     /// <summary>
-    /// Meters are known to the whole process by their names: those of other members in it are not this member's.
+    /// Filters out the instruments of other members in this process, whose meters have the same names.
     /// </summary>
     private static bool ShouldExport(Instrument instrument, Meter memberMeter, IMeterFactory meterFactory) =>
         instrument.Meter.Name switch
         {
             MemberMetrics.MeterName => instrument.Meter == memberMeter,
             AspNetCoreMeterName => instrument.Meter.Scope == meterFactory,
-            RuntimeMeterName => instrument.Name != "dotnet.gc.collections", // ProcessMetrics has it by the name that it had before.
+            RuntimeMeterName => instrument.Name != "dotnet.gc.collections", // ProcessMetrics uses the same name.
             _ => true,
         };
 }

@@ -10,12 +10,13 @@ namespace Ordo.Server.Metrics;
 
 /// <summary>Sends the spans of this process to the collector, if there is one.</summary>
 /// <remarks>
-/// Who listens to spans hears those of all members in the process: there is one for all, and each span names its
-/// member.
+/// An activity listener receives the spans of all members in the process. The process therefore has a single exporter,
+/// and a tag identifies the member.
 /// </remarks>
 internal sealed class TraceExporter(OpenTelemetrySdk sdk) : IAsyncDisposable
 {
-    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1); // For what is not sent yet: a member ends within 5 s, whatever the collector does.
+    /// <summary>Limits the final export, so that an unresponsive collector cannot block the shutdown.</summary>
+    private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
     public static TraceExporter? Start(OrdoMemberOptions options)
     {
@@ -42,7 +43,7 @@ internal sealed class TraceExporter(OpenTelemetrySdk sdk) : IAsyncDisposable
             );
     }
 
-    /// <summary>Who watches the member asks again and again, and would fill the collector with that.</summary>
+    /// <summary>Identifies health checks and scrapes, whose traces would flood the collector.</summary>
     private static bool IsMonitoringPath(PathString path) =>
         path.StartsWithSegments("/health", StringComparison.Ordinal) || path == "/metrics";
 

@@ -6,17 +6,17 @@ using Ordo.Shared;
 
 namespace Ordo.Server.Multiplexing;
 
-/// <summary>The way of a connection from the endpoint that accepted it to the one that speaks HTTP/2.</summary>
-/// <remarks>To Kestrel it is an address to listen at; no socket belongs to it.</remarks>
+/// <summary>A Kestrel endpoint without a socket. It serves connections that another endpoint has accepted.</summary>
+/// <remarks>This lets one port serve two protocols, such as HTTP/1.1 and HTTP/2, or cleartext and TLS.</remarks>
 internal sealed class ConnectionHandoffEndPoint(EndPoint port) : EndPoint
 {
-    private const int MaxQueuedConnections = 64; // Kestrel takes them out at once; when it does not, the next one waits.
+    private const int MaxQueuedConnections = 64; // A handoff waits while the queue is full.
 
     private readonly Channel<ConnectionContext> _connectionQueue = Channel.CreateBounded<ConnectionContext>(
         MaxQueuedConnections
     );
 
-    /// <summary>Hands a connection over, and waits for its end; a port that stops aborts it instead.</summary>
+    /// <summary>Queues a connection and waits until it closes. Aborts it if this endpoint has stopped.</summary>
     public async Task HandOffAndWaitForCloseAsync(ConnectionContext connection)
     {
         await using var wrapper = new HandoffConnection(connection);
@@ -79,14 +79,14 @@ internal sealed class ConnectionHandoffEndPoint(EndPoint port) : EndPoint
         }
     }
 
-    /// <summary>A connection as the endpoint of HTTP/2 sees it; the endpoint that accepted it closes it.</summary>
+    /// <summary>Wraps a connection for the receiving endpoint. The accepting endpoint still owns the socket.</summary>
     private sealed class HandoffConnection(ConnectionContext accepted) : DelegatingConnection(accepted)
     {
         private readonly TaskCompletionSource _disposedSource = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task DisposedTask => _disposedSource.Task;
 
-        /// <summary>The accepting endpoint's features, over which the endpoint of HTTP/2 lays its own.</summary>
+        /// <summary>The features of the accepted connection, which the receiving endpoint can override.</summary>
         public override IFeatureCollection Features { get; } = new FeatureCollection(accepted.Features);
 
         public override ValueTask DisposeAsync()

@@ -7,11 +7,9 @@ using Ordo.Shared;
 
 namespace Ordo.Server.Multiplexing;
 
-/// <summary>
-/// An address whose connections are counted from when they are accepted until their sockets are closed.
-/// </summary>
+/// <summary>A TCP endpoint that counts each connection against a limit until its socket is closed.</summary>
 /// <remarks>
-/// One that is too many is closed before the next is accepted, so that no burst takes more files than the limit says.
+/// An excess connection is closed before the next is accepted, so a burst cannot exhaust the file descriptors.
 /// </remarks>
 internal sealed class ConnectionLimitedEndPoint(IPAddress address, int port, ConnectionLimiter limiter)
     : IPEndPoint(address, port)

@@ -5,16 +5,18 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Ordo.Server.Multiplexing;
 
-/// <summary>Gives a POST or PUT of HTTP/1.0 without a body the length that it does not say.</summary>
-/// <remarks>Such a request has no body (RFC 9112 §6.3), but Kestrel refuses it with an empty 400, before any middleware
-/// of HTTP. nginx makes one of every POST without a body unless it is told otherwise. So a connection that opens with
-/// one, whole and alone, gets the header that is missing, and ends behind the answer.</remarks>
+/// <summary>Adds <c>Content-Length: 0</c> to an HTTP/1.0 POST or PUT request that declares no length.</summary>
+/// <remarks>
+/// Such a request has no body (RFC 9112, section 6.3), but Kestrel rejects it with status 400 before any middleware
+/// runs. By default, nginx forwards every POST without a body in this form. The header is added only if the first read
+/// of a connection contains exactly one complete request. The connection is closed after the response.
+/// </remarks>
 internal static class Http10ContentLengthFix
 {
     private const string RequestLineSuffix = " HTTP/1.0\r\n";
     private const string EndOfHeadersMarker = "\r\n\r\n";
 
-    /// <exception cref="ConnectionResetException">The client is gone.</exception>
+    /// <exception cref="ConnectionResetException">The client has disconnected.</exception>
     public static void Apply(ConnectionContext connection)
     {
         var (input, output) = (connection.Transport.Input, connection.Transport.Output);

@@ -2,18 +2,16 @@ using System.Buffers;
 
 namespace Ordo.Server.Multiplexing;
 
-/// <summary>What the first bytes of a connection say about its protocol.</summary>
+/// <summary>The protocol that the first bytes of a connection indicate.</summary>
 internal enum DetectedProtocol
 {
-    Undetermined, // All bytes so far are the beginning of HTTP/2's preface; there are too few to tell.
-    Http1, // Anything that is not HTTP/2's preface: a request of HTTP/1.1, or bytes that HTTP/1.1 answers with a 400.
+    Undetermined, // The bytes so far are an incomplete HTTP/2 preface.
+    Http1, // Anything other than the HTTP/2 preface. The HTTP/1.1 parser rejects invalid input with status 400.
     Http2,
 }
 
-/// <summary>Tells HTTP/2 with prior knowledge from HTTP/1.1 by the preface that opens it (RFC 9113 §3.4).</summary>
-/// <remarks>
-/// Requests of HTTP/1.1 differ from the preface in their first two bytes, so that they are told at once.
-/// </remarks>
+/// <summary>Distinguishes cleartext HTTP/2 from HTTP/1.1 by the connection preface (RFC 9113, section 3.4).</summary>
+/// <remarks>Common HTTP/1.1 methods differ from the preface within two bytes, so detection adds no delay.</remarks>
 internal static class Http2Preface
 {
     private static ReadOnlySpan<byte> PrefaceBytes => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;

@@ -7,23 +7,25 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Ordo.Server.Multiplexing;
 
-/// <summary>One port for HTTP/1.1 and HTTP/2; binding, stopping and limits are Kestrel's own.</summary>
-/// <remarks>With TLS, a client says in the handshake which it speaks (ALPN), and one endpoint of Kestrel serves both.
-/// Without, an endpoint speaks one of the two: the one that owns the port speaks HTTP/1.1, looks at the first bytes of
-/// each connection, and hands those of HTTP/2 with prior knowledge to an endpoint without a socket.</remarks>
+/// <summary>Serves HTTP/1.1 and HTTP/2 on the same port.</summary>
+/// <remarks>
+/// With TLS, the handshake negotiates the protocol (ALPN). Without TLS, a Kestrel endpoint supports only one protocol.
+/// The endpoint that owns the socket then serves HTTP/1.1, and passes connections that start with the HTTP/2 preface to
+/// a <see cref="ConnectionHandoffEndPoint"/>.
+/// </remarks>
 internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLimiter pendingLimiter, TimeProvider time)
 {
     private readonly ProtocolDetector _protocolDetector = new(pendingLimiter, time);
 
     public long ProtocolDetectionTimeoutCount => _protocolDetector.TimedOutCount;
 
-    /// <summary>What Kestrel needs among its services for <see cref="Listen"/>.</summary>
+    /// <summary>Registers the listener factories that <see cref="Listen"/> needs.</summary>
     public static void AddServices(IServiceCollection services) =>
         services
             .AddSingleton<IConnectionListenerFactory, ConnectionHandoffEndPoint.ListenerFactory>()
             .AddSingleton<IConnectionListenerFactory, ConnectionLimitedEndPoint.ListenerFactory>();
 
-    /// <summary>Listens at an address for both protocols; without <paramref name="tls"/>, in cleartext.</summary>
+    /// <summary>Listens for both protocols. The port uses cleartext if <paramref name="tls"/> is null.</summary>
     public void Listen(KestrelServerOptions kestrel, IPEndPoint address, TlsHandshakeCallbackOptions? tls = null)
     {
         var port = new ConnectionLimitedEndPoint(address.Address, address.Port, limiter);
@@ -71,7 +73,7 @@ internal sealed class MultiProtocolPort(ConnectionLimiter limiter, ConnectionLim
             }
             catch (ConnectionResetException)
             {
-                return; // Nobody is left to answer.
+                return; // The client has disconnected.
             }
 
             await http1(connection);

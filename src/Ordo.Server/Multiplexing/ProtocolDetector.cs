@@ -5,14 +5,14 @@ using Microsoft.AspNetCore.Connections.Features;
 
 namespace Ordo.Server.Multiplexing;
 
-/// <summary>Waits for the first bytes of connections and tells their protocol, without taking a byte.</summary>
-/// <remarks>One that says nothing, or stops within HTTP/2's preface, is closed after <see cref="DetectionTimeout"/>; so is one
-/// that would be one too many to wait for, and one that waits when the port stops.</remarks>
+/// <summary>Detects the protocol of a connection from its first bytes, without consuming them.</summary>
+/// <remarks>
+/// Detection fails if too few bytes arrive within <see cref="DetectionTimeout"/>, if too many connections are already
+/// waiting, or if the server stops.
+/// </remarks>
 internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider time)
 {
-    /// <summary>
-    /// As long as the headers of a request may take: clients speak at once, and what connects in advance dials again.
-    /// </summary>
+    /// <summary>Equal to the timeout for request headers. A client that connects earlier must reconnect.</summary>
     public static readonly TimeSpan DetectionTimeout = TimeSpan.FromSeconds(10);
 
     private long _timedOutCount;
@@ -20,7 +20,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
     public long TimedOutCount => Interlocked.Read(ref _timedOutCount);
 
     /// <summary>
-    /// The protocol of a connection; <see cref="DetectedProtocol.Undetermined"/> for one that is to be closed.
+    /// Returns the protocol, or <see cref="DetectedProtocol.Undetermined"/> if the caller must close the connection.
     /// </summary>
     public async ValueTask<DetectedProtocol> DetectAsync(ConnectionContext connection)
     {
@@ -35,13 +35,15 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
         }
         catch (Exception exception) when (exception is ConnectionResetException or ConnectionAbortedException)
         {
-            return DetectedProtocol.Undetermined; // Nobody is left to answer.
+            return DetectedProtocol.Undetermined; // The client has disconnected.
         }
     }
 
-    /// <summary>
-    /// Whether a member speaks TLS (RFC 8446, §5.1): no greeting in clear is as long as these bytes would make it.
-    /// </summary>
+    /// <summary>Returns whether a peer starts with a TLS handshake record (RFC 8446, section 5.1).</summary>
+    /// <remarks>
+    /// A cleartext handshake cannot be mistaken for TLS. It starts with its length, and these bytes would encode a
+    /// length above its limit.
+    /// </remarks>
     public static async Task<bool> IsTlsAsync(ConnectionContext connection)
     {
         using var timeoutSource = new CancellationTokenSource(DetectionTimeout);
@@ -113,7 +115,7 @@ internal sealed class ProtocolDetector(ConnectionLimiter limiter, TimeProvider t
         }
     }
 
-    /// <summary>Looks at what came and gives all of it back.</summary>
+    /// <summary>Inspects the received bytes and leaves them in the pipe.</summary>
     private static DetectedProtocol PeekProtocol(PipeReader input, ReadResult read)
     {
         var protocol = Http2Preface.DetectProtocol(read.Buffer);

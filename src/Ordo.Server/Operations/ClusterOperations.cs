@@ -98,7 +98,7 @@ internal static class ClusterOperations
         if (request.To != 0 && !members.Contains(request.To))
         {
             return OperationError.Invalid(
-                $"There is no member {request.To}; the cluster has {string.Join(", ", members)}."
+                $"There is no member {request.To}. Use one of these member IDs: {string.Join(", ", members)}."
             );
         }
 

@@ -139,7 +139,7 @@ internal static class MessageOperations
         timeout.CancelAfter(TimeSpan.FromMilliseconds(waitMs));
         try
         {
-            var reader = new TopicReader(call.Member, read.Topic, cursor, call.Timeout, hasRead: true);
+            var reader = new TopicReader(call.Member, read.Topic, cursor, call.Timeout);
             var outcome = await reader.WaitForNextPageAsync(timeout.Token, read.Limit);
             return outcome.Failure is { } failure ? OperationError.From(failure) : ToFrame(outcome.Value!, read.Topic);
         }
@@ -180,7 +180,7 @@ internal static class MessageOperations
             cursor = cursor with { NextOffset = 0 };
         }
 
-        var reader = new TopicReader(call.Member, read.Topic, page?.NextCursor ?? cursor, call.Timeout, hasRead: true)
+        var reader = new TopicReader(call.Member, read.Topic, page?.NextCursor ?? cursor, call.Timeout)
         {
             WaitsForTopicCreation = request.WaitForTopic,
         };

@@ -84,7 +84,7 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
             if (frame.Items.Count > MaxItemsPerRequestFrame)
             {
                 return OperationError.Invalid(
-                    $"A frame has {frame.Items.Count} items; allowed: at most {MaxItemsPerRequestFrame}."
+                    $"A frame has {frame.Items.Count} items. Send at most {MaxItemsPerRequestFrame} in each frame."
                 );
             }
 
@@ -147,6 +147,8 @@ internal sealed class RequestStream(IDuplexStream<NextFrame, NextReplyFrame> str
         {
             if (_hasStoppedAcceptingRequests)
             {
+                // An ignored item gets no reply that would free its slot, so the receiver could otherwise wait forever.
+                _outstandingItemSemaphore.Release();
                 return;
             }
 

@@ -83,7 +83,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
     /// <summary>Writes the file atomically. A crash leaves either the old file or the new one.</summary>
     /// <remarks>The contents are flushed. To make the rename durable, the caller must flush the directory.</remarks>
     /// <exception cref="IOException">The directory does not exist or cannot be written.</exception>
-    /// <param name="etcdServers">The servers of the etcd that orders; null when the members do that.</param>
+    /// <param name="etcdServers">The servers of the etcd log backend, or null for the Raft backend.</param>
     /// <param name="etcdPrefix">The key prefix in that etcd, or null for the default.</param>
     public void Save(string path, string? etcdServers = null, string? etcdPrefix = null)
     {
@@ -98,7 +98,7 @@ internal sealed class ClusterFile(IEnumerable<ClusterFileMember> members)
                     cluster = new { name = Guid.NewGuid(), members = Members },
                     backend = "etcd",
                     etcd = new { servers = etcdServers, prefix = etcdPrefix ?? new EtcdBackendOptions().KeyPrefix },
-                }; // The name makes its id.
+                }; // The cluster ID is derived from the name.
             JsonSerializer.Serialize(writer, content, JsonSerializerOptions.Web);
             writer.Flush();
             file.WriteByte((byte)'\n');

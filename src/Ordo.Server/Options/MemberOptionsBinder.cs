@@ -23,7 +23,7 @@ internal sealed class MemberOptionsBinder(SettingScope scope, SettingErrorFormat
     /// <exception cref="ConfigurationException">A value is not allowed, or a member entry is incomplete.</exception>
     public OrdoMemberOptions Bind(IConfiguration configuration)
     {
-        // A standalone member must be told to bootstrap. An embedded member has to work without any configuration.
+        // A standalone member bootstraps only on request. An embedded member has to work without any configuration.
         var options = new OrdoMemberOptions { Bootstrap = scope == SettingScope.Embedded };
         foreach (var setting in Settings.In(scope))
         {

@@ -57,7 +57,7 @@ internal sealed class MemberOptionsValidator(SettingScope scope, SettingErrorFor
 
         if (FindDuplicate(members.Select(member => $"{member.Id}")) is { } id)
         {
-            return errors.Invalid(SettingKeys.Members, $"a list with id {id} twice", "each id once");
+            return errors.Invalid(SettingKeys.Members, $"a list with ID {id} twice", "each ID once");
         }
 
         var endpoints =

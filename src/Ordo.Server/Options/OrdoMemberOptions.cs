@@ -14,6 +14,15 @@ namespace Ordo.Server.Options;
 /// <c>ordo-data/member-1</c> under the content root. The keys are those of <c>ordo.json</c> (see docs/OPERATIONS.md),
 /// except that an embedded member uses the logging and telemetry of its application.
 /// </remarks>
+/// <example>
+/// <code>
+/// builder.AddOrdoMember(options =>
+/// {
+///     options.DataDirectory = "/var/lib/shop/ordo";
+///     options.ApiPort = 7410;
+/// });
+/// </code>
+/// </example>
 public sealed record OrdoMemberOptions : MemberSettings
 {
     /// <summary>The name of the configuration section.</summary>
@@ -24,7 +33,7 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// embedded single-member cluster.
     /// </summary>
     [Setting(SettingKeys.Member)]
-    [Range(0, ClusterFile.MaxMembers, ErrorMessage = "{1} to {2} (the id of one of the members)")]
+    [Range(0, ClusterFile.MaxMembers, ErrorMessage = "{1} to {2} (the ID of one of the members)")]
     public int MemberId { get; set; }
 
     /// <summary>

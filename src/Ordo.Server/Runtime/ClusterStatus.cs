@@ -5,7 +5,7 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>A cluster as one of its members sees it (<c>GET /v1/cluster</c>).</summary>
-/// <param name="Id">The id the cluster got when it was formed; null before.</param>
+/// <param name="Id">The cluster ID, or null before bootstrap.</param>
 internal sealed record ClusterStatus(
     int? LeaderId,
     long Term,
@@ -14,9 +14,12 @@ internal sealed record ClusterStatus(
     Guid? Id = null
 )
 {
-    /// <summary>Who was silent since <paramref name="unreachableBefore"/> counts as unreachable.</summary>
-    /// <param name="configuration">The newest roster; null before the cluster is formed.</param>
-    /// <param name="getHandshake">How a member greeted last; null when it did not.</param>
+    /// <summary>
+    /// Builds the status. A peer whose last status arrived before <paramref name="unreachableBefore"/> is reported as
+    /// unreachable.
+    /// </summary>
+    /// <param name="configuration">The newest cluster configuration, or null before bootstrap.</param>
+    /// <param name="getHandshake">Returns the last handshake of a member, or null if none was received.</param>
     internal static ClusterStatus Create(
         ClusterConfiguration? configuration,
         IReadOnlyList<ConfiguredMember> configured,
@@ -75,10 +78,11 @@ internal sealed record ClusterStatus(
             _ when id == info.LeaderId => (
                 FormatRole(ConsensusRole.Leader),
                 info.PeerStatuses.GetValueOrDefault(id).Status?.AppliedIndex ?? default
-            ), // Whom it follows, it hears.
+            ), // A member that still follows a leader can reach it.
+            // Learners do not connect to each other, so a missing status does not mean that one is unreachable.
             _ when !entry.ShouldBeVoter
                     && info.Configuration.Voters.Count > 0
-                    && info.Configuration.FindMember(info.SelfId) is { ShouldBeVoter: false } => ("learner", default), // Learners do not hear each other.
+                    && info.Configuration.FindMember(info.SelfId) is { ShouldBeVoter: false } => ("learner", default),
             _ when !info.PeerStatuses.ContainsKey(id) => ("unreachable", default),
             _ when info.PeerStatuses[id].ReceivedAt < unreachableBefore => (
                 "unreachable",
@@ -105,7 +109,7 @@ internal sealed record ClusterStatus(
         };
 
     /// <summary>
-    /// What another member last told may be older than what is known of the leader: it does not lead any more.
+    /// Reports a peer as a follower if its last status claims leadership but it is not the known leader.
     /// </summary>
     private static ConsensusRole CorrectStaleLeaderRole(ConsensusRole reportedRole) =>
         reportedRole == ConsensusRole.Leader ? ConsensusRole.Follower : reportedRole;
@@ -121,9 +125,11 @@ internal sealed record ClusterStatus(
 internal sealed record LogBackendStatus(string Name, IReadOnlyList<string> Endpoints, bool IsHealthy, string Detail);
 
 /// <summary>One member of the cluster.</summary>
-/// <param name="Role">leader, follower, candidate or learner; joining until it votes; awaited while its directory is
-/// lost; unreachable when silent lately.</param>
-/// <param name="SoftwareVersion">Of its program, as it greeted last; empty when that is not known.</param>
+/// <param name="Role">
+/// Usually leader, follower, candidate or learner. A future voter is "joining", a member whose data directory is being
+/// replaced is "awaited", and a member without a recent status is "unreachable".
+/// </param>
+/// <param name="SoftwareVersion">The version from the member's last handshake, or empty if unknown.</param>
 internal sealed record ClusterMemberInfo(
     int Id,
     string Role,

@@ -4,14 +4,16 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>The result of a command, or why it has none.</summary>
-/// <param name="Position">The position that <see cref="ICommandCallback.OnCompleted"/> reported, or 0 for a failure.</param>
+/// <param name="Position">
+/// The position that <see cref="ICommandCallback.OnCompleted"/> reported, or 0 for a failure.
+/// </param>
 internal readonly record struct CommandOutcome(CommandResult Result, Failure? Failure, ulong Position = 0);
 
 /// <summary>The value of a read, or why it has none.</summary>
 /// <param name="Position">The position of the state that was read, or 0 for a failure.</param>
 internal readonly record struct ReadOutcome<T>(T? Value, Failure? Failure, ulong Position = 0);
 
-/// <summary>Turns a command's callbacks into a task that the face awaits.</summary>
+/// <summary>Turns a command's callbacks into a task that an operation can await.</summary>
 internal sealed class CommandCompletionSource()
     : TaskCompletionSource<CommandOutcome>(TaskCreationOptions.RunContinuationsAsynchronously),
         ICommandCallback
@@ -32,7 +34,7 @@ internal sealed class ReadCompletionSource<T>(Func<IStateView, T> read)
         {
             TrySetResult(new ReadOutcome<T>(read(state), null, state.Position));
         }
-#pragma warning disable CA1031 // A face's mistake is the face's: it gets its own exception, and the loop goes on.
+#pragma warning disable CA1031 // The caller receives the exception, which must not stop the event loop.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -45,8 +45,8 @@ internal static class DataDirectories
             if (MemberDirectory.LoadAndValidateIdentity(disk, path) is { HasEverStarted: true })
             {
                 throw new MemberInvariantException(
-                    $"{path} holds a member that has started. "
-                        + "Put its cluster's ordo.json back beside it, or give another --data."
+                    $"{path} belongs to a member that has already been started. "
+                        + "Restore the ordo.json of its cluster next to it, or use a different --data directory."
                 );
             }
 

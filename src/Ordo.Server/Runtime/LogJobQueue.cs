@@ -3,12 +3,14 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>The jobs that wait for the storage thread.</summary>
-/// <remarks>It sleeps at once when there is none: spinning for the next one, as the collections of the platform do,
-/// takes the cores from the members beside it (docs/BENCHMARKS.md).</remarks>
+/// <remarks>
+/// The consumer blocks immediately when the queue is empty. The .NET blocking collections spin first, which takes CPU
+/// time from other members on the same machine. See docs/BENCHMARKS.md.
+/// </remarks>
 internal sealed class LogJobQueue
 {
     private readonly object _lock = new(); // Monitor waits without spinning.
-    private readonly Queue<LogJob> _jobs = new(); // One record and a few releases are under way at most.
+    private readonly Queue<LogJob> _jobs = new(); // Holds at most one record and a few compactions.
     private bool _isAddingCompleted;
 
     /// <summary>Whether no job is left and none will come.</summary>
@@ -41,7 +43,7 @@ internal sealed class LogJobQueue
         }
     }
 
-    /// <summary>Takes the next job, and waits for it up to a time. False when none came.</summary>
+    /// <summary>Dequeues the next job. Returns false if none arrives within the timeout.</summary>
     public bool TryDequeue(out LogJob job, TimeSpan timeout)
     {
         lock (_lock)

@@ -1,6 +1,6 @@
 namespace Ordo.Server.Runtime;
 
-/// <summary>Whether something that keeps happening is worth a line again. For one thread at a time.</summary>
+/// <summary>Limits how often a recurring problem is logged. This class is not thread-safe.</summary>
 internal sealed class LogThrottle(TimeProvider time)
 {
     private static readonly TimeSpan SameMessageInterval = TimeSpan.FromMinutes(1);
@@ -9,7 +9,7 @@ internal sealed class LogThrottle(TimeProvider time)
     private string? _lastMessage;
     private long _lastLoggedAt;
 
-    /// <summary>Whether this reason is to be told now; then it counts as told.</summary>
+    /// <summary>Returns whether the message may be logged now. If so, records it as logged.</summary>
     public bool TryAcquireLogPermit(string message)
     {
         if (

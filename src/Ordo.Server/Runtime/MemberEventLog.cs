@@ -88,7 +88,7 @@ internal sealed partial class MemberEventLog(MemberHostOptions options, ILogger 
     [LoggerMessage(
         EventId = 13,
         Level = LogLevel.Information,
-        Message = "Member {Member}: no leader any more (it was {Leader}) in term {Term}."
+        Message = "Member {Member}: lost leader {Leader} in term {Term}."
     )]
     private partial void LogLeaderLost(int member, int leader, long term);
 

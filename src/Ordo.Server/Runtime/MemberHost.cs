@@ -65,7 +65,7 @@ internal sealed class MemberHost : IAsyncDisposable
         _shutdown = new Lazy<Task>(() => Task.Run(ShutDownAsync));
     }
 
-    /// <summary>The number of this member.</summary>
+    /// <summary>The ID of this member.</summary>
     public int Id => _options.SelfId;
 
     /// <summary>The ID of the cluster, or an empty ID before the member belongs to one.</summary>
@@ -75,7 +75,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
     public PeerHost Peers => _supervisor.Peers;
 
-    /// <summary>The users as far as this member has applied them. Without users, everybody may do everything.</summary>
+    /// <summary>The users that this member has applied. Access control is disabled while there are no users.</summary>
     public IReadOnlyList<AccessUser> Users => _lifecycle.Progress.Users;
 
     /// <summary>Whether the cluster may have users that this member has not applied yet.</summary>

@@ -8,11 +8,11 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Runtime;
 
 /// <summary>One member of the configured cluster.</summary>
-/// <param name="Id">Its number, 1 to 255.</param>
-/// <param name="ApiAddress">Where clients reach it, as <c>host:port</c>; shown, not used.</param>
+/// <param name="Id">The member ID, from 1 to 255.</param>
+/// <param name="ApiAddress">The address that is advertised to clients, as <c>host:port</c>.</param>
 internal sealed record ConfiguredMember(int Id, DnsEndPoint PeerEndPoint, string ApiAddress);
 
-/// <summary>What a member needs to run on a machine.</summary>
+/// <summary>The settings of a <see cref="MemberHost"/>.</summary>
 internal sealed record MemberHostOptions : MemberSettings
 {
     public MemberHostOptions() { }
@@ -25,19 +25,20 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>All configured members, this one included.</summary>
     public required IReadOnlyList<ConfiguredMember> Members { get; init; }
 
-    /// <summary>It is created when it does not exist.</summary>
+    /// <summary>The path of the data directory, which is created if it does not exist.</summary>
     public required string DataDirectory { get; init; }
 
     /// <summary>Whether an empty data directory may take part in bootstrapping a cluster.</summary>
     public bool AllowsBootstrap { get; init; }
 
     /// <summary>
-    /// The name that stands for a new cluster together with the list of members; empty where they are to meet first.
+    /// The name that identifies a new cluster, together with the member list. If it is empty, all members must connect
+    /// to each other before they bootstrap.
     /// </summary>
     public string ClusterName { get; init; } = "";
 
     /// <summary>
-    /// Gives the certificates as they are now, with which members speak TLS to each other; null when they do not.
+    /// Returns the current certificates for peer TLS. The property is null if peer TLS is not configured.
     /// </summary>
     public Func<MemberCertificates>? CertificateProvider { get; init; }
 
@@ -46,7 +47,7 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>Whether a first admin is configured, so that the cluster must never serve without users.</summary>
     public bool HasFirstAdmin { get; init; }
 
-    /// <summary>What stands before the name of a setting where its user writes it, for messages.</summary>
+    /// <summary>The prefix that messages put before the name of a setting, such as <c>--</c> for the CLI.</summary>
     public string SettingPrefix { get; init; } = "--";
 
     public LifecycleOptions CreateLifecycleOptions()

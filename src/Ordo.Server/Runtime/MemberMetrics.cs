@@ -6,20 +6,20 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// What a member tells of itself: the instruments of its own meter. Every member's is named Ordo and has the tag
-/// member.
+/// The metrics of one member. Each member has its own meter, named <c>Ordo</c>, with a <c>member</c> tag.
 /// </summary>
-/// <remarks>Counting costs a few stores, whoever listens. Listeners come at any time and on any thread, and wait for
-/// nobody. The names are an outer contract (docs/OPERATIONS.md): Prometheus sees <c>ordo.flush</c> in seconds as
-/// <c>ordo_flush_seconds_total</c>.</remarks>
+/// <remarks>
+/// Listeners can read the values on any thread, without waiting for the event loop. The names are a public contract,
+/// which docs/OPERATIONS.md describes. The Prometheus exporter adds the unit and type, so <c>ordo.flush</c> becomes
+/// <c>ordo_flush_seconds_total</c>.
+/// </remarks>
 internal sealed class MemberMetrics : IDisposable
 {
-    /// <summary>The name of the meter.</summary>
     public const string MeterName = "Ordo";
 
     private const double MicrosecondsPerSecond = 1_000_000;
 
-    /// <summary>From the flush of a fast disk to one that costs the leader its place.</summary>
+    /// <summary>Buckets in seconds. They range from a fast flush to a stall that causes a leader change.</summary>
     private static readonly InstrumentAdvice<double> DurationBuckets = new()
     {
         HistogramBucketBoundaries =
@@ -67,7 +67,7 @@ internal sealed class MemberMetrics : IDisposable
         _requestDurationHistogram = Meter.CreateHistogram(
             "ordo.request.duration",
             "s",
-            "How long commands and linearizable reads of clients took here, whichever way they came.",
+            "Duration of client commands and linearizable reads at this member, across all APIs.",
             tags: null,
             DurationBuckets
         );
@@ -81,7 +81,7 @@ internal sealed class MemberMetrics : IDisposable
         Meter.CreateObservableGauge(
             "ordo.build.info",
             () => CreateMeasurement(1, "version", ProductVersion.InformationalVersion),
-            description: "Always 1; the label is the version of the program."
+            description: "Always 1. The label is the version of Ordo."
         );
         Meter.CreateObservableGauge(
             "ordo.running",
@@ -93,25 +93,26 @@ internal sealed class MemberMetrics : IDisposable
         RegisterActivityMetrics();
     }
 
-    /// <summary>For whoever has more to tell of the same member.</summary>
+    /// <summary>The member's meter, to which other components can add instruments.</summary>
     public Meter Meter { get; }
 
     /// <summary>
-    /// When the loop began to answer those of its newest turn: one look at the clock for all of them.
+    /// When the event loop began to send the responses of its latest step. It is the end time of all those requests, so
+    /// the clock is read only once.
     /// </summary>
     internal Instant StepResponsesStartedAt { get; set; }
 
     internal MemberTraceTimings TraceTimings { get; } = new();
 
-    /// <summary>Whether somebody wants to know how long requests take: else no clock is read for them.</summary>
+    /// <summary>Whether the request duration has a listener. Without one, requests are not timed.</summary>
     internal bool IsRequestTimingEnabled => _requestDurationHistogram.Enabled;
 
     public long SavedSnapshotCount => Interlocked.Read(ref _savedSnapshotCount);
 
-    /// <summary>How many snapshots, own and received ones, could not be written because the disk was full.</summary>
+    /// <summary>How many local or received snapshots could not be written because the disk was full.</summary>
     public long SnapshotDiskFullCount => Interlocked.Read(ref _snapshotDiskFullCount);
 
-    /// <summary>How often something on the disk was found damaged while the member ran, and written anew.</summary>
+    /// <summary>How often the running member found a corrupt file and began to repair it.</summary>
     public long CorruptionRepairCount => Interlocked.Read(ref _corruptionRepairCount);
 
     private MemberStats? Statistics
@@ -129,7 +130,7 @@ internal sealed class MemberMetrics : IDisposable
 
     public void Dispose() => Meter.Dispose();
 
-    /// <summary>Leaves where the member stands after a turn; null when it takes no part any more.</summary>
+    /// <summary>Publishes the member's statistics after a step. Null means that the member has stopped.</summary>
     internal void SetStatistics(in MemberStats? statistics)
     {
         lock (_lock)
@@ -138,7 +139,7 @@ internal sealed class MemberMetrics : IDisposable
         }
     }
 
-    /// <summary>Leaves how far the other members were, as they last told.</summary>
+    /// <summary>Publishes the applied index that each peer last reported.</summary>
     internal void SetPeerAppliedIndexes(IReadOnlyList<(int Member, long Applied)> peers) =>
         Volatile.Write(ref _peerAppliedIndexes, peers);
 
@@ -150,15 +151,15 @@ internal sealed class MemberMetrics : IDisposable
         Interlocked.Add(ref _flushTotalMicroseconds, microseconds);
         if (microseconds > Interlocked.Read(ref _flushMaxMicroseconds))
         {
-            Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds); // One writer: the storage thread.
+            Interlocked.Exchange(ref _flushMaxMicroseconds, microseconds); // Only the storage thread writes it.
         }
 
         RecordCatchingListenerErrors(_flushDurationHistogram, duration.TotalSeconds);
         TraceTimings.RecordFlush(duration);
     }
 
-    /// <summary>A request is over. One that the loop never saw took no time.</summary>
-    /// <param name="error">Why it did not end well, in one word; null when it did.</param>
+    /// <summary>Records a completed request. One that never reached the event loop has a duration of zero.</summary>
+    /// <param name="error">The value of the <c>error.type</c> tag, or null if the request succeeded.</param>
     internal void RecordRequestDuration(string operation, string? error, Instant startedAt)
     {
         var seconds = Math.Max(0, (StepResponsesStartedAt - startedAt).TotalSeconds);
@@ -201,8 +202,8 @@ internal sealed class MemberMetrics : IDisposable
 
     internal void RecordSnapshotDiskFull() => Interlocked.Increment(ref _snapshotDiskFullCount);
 
-    // Listeners are the program's, and may throw; the loop and the log's thread must not end by that. As a task that
-    // nobody waits for, a listener's exception goes to TaskScheduler.UnobservedTaskException.
+    // Listeners are application code, and their exceptions must not stop the event loop or the storage thread. A
+    // discarded faulted task reports the exception through TaskScheduler.UnobservedTaskException.
     private static void RecordCatchingListenerErrors(
         Histogram<double> histogram,
         double value,
@@ -228,11 +229,11 @@ internal sealed class MemberMetrics : IDisposable
             Enum.GetValues<ConsensusRole>()
                 .Select(role => CreateMeasurement(role == stats.Role ? 1 : 0, "role", ClusterStatus.FormatRole(role)))
         );
-        AddGauge("ordo.leader", "The leader's id; 0 while none is known.", stats => stats.LeaderId);
+        AddGauge("ordo.leader", "The ID of the leader, or 0 if no leader is known.", stats => stats.LeaderId);
         AddGauge("ordo.backend.healthy", "1 while this member can have commands committed.", stats =>
             stats.IsBackendHealthy ? 1 : 0
         );
-        AddCounter("ordo.leader.changes", "Leaders that this member has followed or been since it started.", stats =>
+        AddCounter("ordo.leader.changes", "Leader changes that this member has seen since it started.", stats =>
             stats.LeaderChangeCount
         );
         AddGauge("ordo.last_index", "The last entry of the log.", stats => stats.LastLogIndex);
@@ -241,7 +242,7 @@ internal sealed class MemberMetrics : IDisposable
         AddGauge("ordo.applied_index", "The last entry applied here.", stats => stats.AppliedIndex);
         AddLabeledGauge(
             "ordo.lag.entries",
-            "Committed entries that a member has not applied, as far as it told.",
+            "Committed entries that a peer has not applied, according to its last status.",
             stats =>
                 Volatile
                     .Read(ref _peerAppliedIndexes)
@@ -253,30 +254,30 @@ internal sealed class MemberMetrics : IDisposable
 
     private void RegisterStateMetrics()
     {
-        AddGauge("ordo.position", "The position of the state: how many commands were delivered ever.", stats =>
+        AddGauge("ordo.position", "The number of applied commands and configuration changes.", stats =>
             stats.StateMachinePosition
         );
-        AddGauge("ordo.sequences", "How many sequences there are.", _ => Features.SequenceCount);
+        AddGauge("ordo.sequences", "The number of sequences.", _ => Features.SequenceCount);
         AddGauge("ordo.idempotency_keys", "The number of stored idempotency keys.", _ => Features.IdempotencyKeyCount);
         AddGauge("ordo.register.numbers", "The number of entries in all registers.", _ =>
             Features.RegisteredNumberCount
         );
-        AddGauge("ordo.topics", "How many topics there are.", _ => Features.TopicCount);
+        AddGauge("ordo.topics", "The number of topics.", _ => Features.TopicCount);
         AddGauge("ordo.topic.bytes", "The bytes of all messages and checkpoints.", _ => Features.TopicBytes, "By");
         AddGauge(
             "ordo.quota.used_percent",
             "The used percentage of the cluster quota that is closest to its limit.",
             _ => Features.HighestQuotaUsedPercent
         );
-        AddCounter("ordo.ids", "Ids given by the whole cluster, as this member has applied them since it started.", _ =>
+        AddCounter("ordo.ids", "IDs issued cluster-wide by the commands that this process has applied.", _ =>
             Features.IssuedIdCount
         );
         AddCounter(
             "ordo.messages",
-            "Messages published in the whole cluster, as this member has applied them since it started.",
+            "Messages published cluster-wide by the commands that this process has applied.",
             _ => Features.PublishedMessageCount
         );
-        AddGauge("ordo.pending_commands", "Commands of clients that wait at this member.", stats =>
+        AddGauge("ordo.pending_commands", "Client commands that are pending at this member.", stats =>
             stats.PendingCommandCount
         );
         AddGauge("ordo.disk.has_free_space", "0 while the disk is full.", stats => stats.HasFreeDiskSpace ? 1 : 0);
@@ -295,7 +296,7 @@ internal sealed class MemberMetrics : IDisposable
             "ordo.flush",
             () => Interlocked.Read(ref _flushTotalMicroseconds) / MicrosecondsPerSecond,
             "s",
-            "How long all flushes took together."
+            "Total duration of all flushes."
         );
         Meter.CreateObservableGauge(
             "ordo.flush.max",
@@ -309,16 +310,16 @@ internal sealed class MemberMetrics : IDisposable
         AddCounter("ordo.event_loop.inputs", "Inputs handled by the event loop.", () =>
             Interlocked.Read(ref _eventLoopInputCount)
         );
-        AddCounter("ordo.requests.overloaded", "Requests refused because the inbox was full.", () =>
+        AddCounter("ordo.requests.overloaded", "Requests rejected because the inbox was full.", () =>
             Interlocked.Read(ref _busyRejectionCount)
         );
         AddCounter("ordo.peer.frames_sent", "Frames sent to peers.", () => Interlocked.Read(ref _peerFramesSent));
         AddCounter("ordo.peer.bytes_sent", "Bytes sent to peers.", () => Interlocked.Read(ref _peerBytesSent));
         AddCounter("ordo.snapshots", "Snapshots written.", () => SavedSnapshotCount);
-        AddCounter("ordo.snapshots.disk_full", "Snapshots that found no room on the disk.", () =>
+        AddCounter("ordo.snapshots.disk_full", "Snapshots that failed because the disk was full.", () =>
             SnapshotDiskFullCount
         );
-        AddCounter("ordo.repairs", "Files found damaged while the member ran, and written anew.", () =>
+        AddCounter("ordo.repairs", "Repairs of corrupt files that the running member found.", () =>
             CorruptionRepairCount
         );
     }
@@ -326,7 +327,7 @@ internal sealed class MemberMetrics : IDisposable
     private void AddCounter(string name, string description, Func<long> value, string? unit = null) =>
         Meter.CreateObservableCounter(name, value, unit, description);
 
-    // What the loop knows is told while the member takes part, and else not at all.
+    // Instruments that are based on MemberStats report values only while the member is running.
     private void AddCounter(string name, string description, Func<MemberStats, long> value) =>
         Meter.CreateObservableCounter(
             name,

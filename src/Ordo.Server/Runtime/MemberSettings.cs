@@ -27,7 +27,7 @@ public record MemberSettings
     /// bootstrapping a new one (<c>cluster:discoveryMs</c>).
     /// </summary>
     /// <remarks>
-    /// 0 to 10 minutes. The default is 2 seconds; a running cluster dials a missing member twice a second. A member
+    /// 0 to 10 minutes. The default is 2 seconds, and a running cluster dials a missing member twice a second. A member
     /// without a peer port does not wait, because no cluster can reach it.
     /// </remarks>
     [Setting("cluster:discoveryMs"), Milliseconds(0, 600_000)]
@@ -65,7 +65,7 @@ public record MemberSettings
     public long MaxRequestBytes => Math.Max(EffectiveMemoryBytes / 32, 4 * 1024 * 1024);
 
     /// <summary>
-    /// The most commands, and the most reads, that wait for their outcome at once (<c>requests:maxPending</c>).
+    /// The maximum number of pending commands, and separately of pending reads (<c>requests:maxPending</c>).
     /// </summary>
     /// <remarks>1 to 65,536. Default 16,384.</remarks>
     [Setting("requests:maxPending"), Range(1, 65_536, ErrorMessage = "{1} to {2} commands and as many reads")]

@@ -1,4 +1,6 @@
 namespace Ordo.Server.Runtime;
 
-/// <summary>A member cannot start with its directory. The message is one line and says what to do.</summary>
+/// <summary>The exception that is thrown when a member cannot open its data directory.</summary>
+/// <param name="message">One line that states the cause and the remedy.</param>
+/// <param name="innerException">The underlying error.</param>
 public sealed class MemberStartException(string message, Exception innerException) : Exception(message, innerException);

@@ -54,7 +54,10 @@ internal sealed class MembershipRequests(
         {
             return (
                 0,
-                new Failure(FailureKind.Rejected, "The address of a member is that of its peer port, as HOST:PORT.")
+                new Failure(
+                    FailureKind.Rejected,
+                    $"Invalid member address '{address}'. Use its peer port, as HOST:PORT."
+                )
             );
         }
 

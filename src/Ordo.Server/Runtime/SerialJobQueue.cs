@@ -1,14 +1,16 @@
 namespace Ordo.Server.Runtime;
 
-/// <summary>Jobs that are done one after the other, on a thread that is there while there are some.</summary>
+/// <summary>Runs jobs in order on a dedicated thread, which exits when the queue is idle.</summary>
 /// <remarks>
-/// No thread of the pool: writing to a disk blocks, and the pool may have one thread only, which the loop needs.
+/// The jobs block on disk I/O, so they do not use the thread pool. The pool may have only one thread, which the event
+/// loop needs.
 /// </remarks>
 internal sealed class SerialJobQueue
 {
-    private static readonly TimeSpan WorkerIdleTimeout = TimeSpan.FromMilliseconds(20); // The parts of a snapshot follow each other.
+    /// <summary>Keeps the thread alive between consecutive parts of a snapshot.</summary>
+    private static readonly TimeSpan WorkerIdleTimeout = TimeSpan.FromMilliseconds(20);
 
-    private readonly Queue<Action> _jobs = new(); // Also the lock.
+    private readonly Queue<Action> _jobs = new(); // The queue also serves as the lock.
     private bool _isWorkerRunning;
 
     /// <summary>Completes when all jobs are done.</summary>

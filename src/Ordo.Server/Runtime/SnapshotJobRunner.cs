@@ -4,7 +4,9 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Does the jobs of <see cref="SnapshotJobFactory"/> beside the loop and beside the log.</summary>
+/// <summary>
+/// Runs the jobs of <see cref="SnapshotJobFactory"/> without blocking the event loop or the storage thread.
+/// </summary>
 internal sealed partial class SnapshotJobRunner(
     MemberStorage storage,
     Action<LogIndex> releaseLog,
@@ -20,7 +22,7 @@ internal sealed partial class SnapshotJobRunner(
     private SnapshotJobFactory? _jobFactory;
     private bool _isDiskFull;
 
-    /// <summary>Completes when no snapshot is being worked on; soon after a stop is asked for.</summary>
+    /// <summary>Completes when no job is running. Jobs end promptly after the stop token is canceled.</summary>
     public Task WhenIdle => Task.WhenAll(_writeQueue.WhenIdle, _readQueue.WhenIdle);
 
     public void ScheduleJobs(MemberEffects effects)
@@ -34,7 +36,7 @@ internal sealed partial class SnapshotJobRunner(
     {
         if (stop.IsCancellationRequested)
         {
-            return; // A snapshot that is not begun is as good as one that is not finished.
+            return; // Skipping a job is safe, because it has the same effect as a crash before the job.
         }
 
         try
@@ -43,9 +45,9 @@ internal sealed partial class SnapshotJobRunner(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // A snapshot that is not finished is as good as none.
+            // Recovery ignores an incomplete snapshot.
         }
-#pragma warning disable CA1031 // Whatever went wrong with a snapshot stops the member; nothing is swallowed.
+#pragma warning disable CA1031 // Any failure of a snapshot job stops the member.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -94,21 +96,23 @@ internal sealed partial class SnapshotJobRunner(
     [LoggerMessage(
         EventId = 24,
         Level = LogLevel.Warning,
-        Message = "{Detail} Nothing is lost: the member has it in memory, writes a new snapshot, and lets the damaged file go. Look at the disk if this comes again."
+        Message = "Found a corrupt file. {Detail} No data is lost, because the member writes a new snapshot from "
+            + "memory and discards the file. Check the disk if this happens again."
     )]
     private partial void LogCorruption(string detail);
 
     [LoggerMessage(
         EventId = 20,
         Level = LogLevel.Warning,
-        Message = "The disk has no room for a snapshot: the log grows until there is. Free space."
+        Message = "Cannot write a snapshot because the disk is full. The log grows until a snapshot succeeds. "
+            + "Free disk space."
     )]
     private partial void LogDiskFull();
 
     [LoggerMessage(
         EventId = 21,
         Level = LogLevel.Information,
-        Message = "There is room for snapshots again: one was written."
+        Message = "Wrote a snapshot. The disk has free space again."
     )]
     private partial void LogDiskSpaceAvailable();
 }

@@ -5,11 +5,12 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The system's clocks. A given one takes the place of the wall clock, and the cluster gets older by it.
+/// Reads the clocks for a step. A custom clock replaces the wall clock and drives the cluster time, but it does not
+/// affect timeouts.
 /// </summary>
 internal sealed class StepClock(TimeProvider? customClock)
 {
-    /// <summary>The monotonic clock of all time-outs.</summary>
+    /// <summary>The current time on the monotonic clock, which all timeouts use.</summary>
     public static Instant Now => new((long)(Stopwatch.GetTimestamp() * (1_000_000.0 / Stopwatch.Frequency)));
 
     /// <summary>Returns the delay for a timer. It is rounded up, because timers count whole milliseconds.</summary>

@@ -4,7 +4,7 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>The one thread that writes a member's log: it drives <see cref="LogWorker"/> in real time.</summary>
+/// <summary>The only thread that writes a member's log. It drives <see cref="LogWorker"/> in real time.</summary>
 internal sealed class StorageThread : IDisposable
 {
     private readonly LogWorker _logWorker;
@@ -25,7 +25,8 @@ internal sealed class StorageThread : IDisposable
         {
             if (input is LogRecordPersistedInput)
             {
-                metrics.RecordFlush(Stopwatch.GetElapsedTime(_flushStartedAt), storage.FlushedBytes); // Before anybody is answered for it.
+                // Record the flush first, so that the metrics include it by the time a client gets its response.
+                metrics.RecordFlush(Stopwatch.GetElapsedTime(_flushStartedAt), storage.FlushedBytes);
             }
 
             report(input);
@@ -39,7 +40,7 @@ internal sealed class StorageThread : IDisposable
 
     public void EnqueueLogCompaction(LogIndex snapshotIndex) => _jobs.Add(new LogJob(Record: null, snapshotIndex));
 
-    /// <summary>Lets what was given be written, and ends.</summary>
+    /// <summary>Waits until the queued jobs are done and the thread has exited.</summary>
     public void Dispose()
     {
         _jobs.CompleteAdding();
@@ -62,7 +63,7 @@ internal sealed class StorageThread : IDisposable
 
             _logWorker.DrainAndAppendTailMarker();
         }
-#pragma warning disable CA1031 // Whatever went wrong with the disk, the member stops with it (INVARIANTS 7); nothing is swallowed.
+#pragma warning disable CA1031 // Any failure stops the member, because it cannot know what reached the disk.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
@@ -70,7 +71,7 @@ internal sealed class StorageThread : IDisposable
         }
     }
 
-    /// <summary>Does the next piece of work; gives how long to wait for a job before the one after it.</summary>
+    /// <summary>Runs one step of the worker. Returns how long to wait for a job before the next step.</summary>
     private TimeSpan RunStep()
     {
         switch (_logWorker.Step())

@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>Tells how long a command took, before its caller hears of the outcome.</summary>
+/// <summary>Records the duration of a command, and then passes its outcome to the caller.</summary>
 internal sealed class CommandLatencyRecorder(
     ICommandCallback caller,
     string operation,
@@ -14,7 +14,7 @@ internal sealed class CommandLatencyRecorder(
 {
     private const string RejectedErrorType = "rejected";
 
-    /// <summary>What a command does, in the words of metrics and traces.</summary>
+    /// <summary>Returns the operation name that metrics and traces use for a command.</summary>
     public static string GetOperationName(Command command) =>
         command switch
         {
@@ -39,7 +39,7 @@ internal sealed class CommandLatencyRecorder(
         caller.OnFailed(failure);
     }
 
-    /// <summary>As docs/GUARANTEES.md names the kinds of failure.</summary>
+    /// <summary>Returns the <c>error.type</c> tag for a failure.</summary>
     public static string GetErrorType(in Failure failure) =>
         failure.Kind switch
         {
@@ -49,7 +49,7 @@ internal sealed class CommandLatencyRecorder(
         };
 }
 
-/// <summary>The same for a linearizable read.</summary>
+/// <summary>Records the duration of a linearizable read, and then passes its outcome to the caller.</summary>
 internal sealed class ReadLatencyRecorder(IStateReadCallback caller, Instant startedAt, MemberMetrics metrics)
     : IStateReadCallback
 {

@@ -5,21 +5,24 @@ using Ordo.StateMachine;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>The times that the spans of a member's commands are made of; noted only while somebody listens.</summary>
+/// <summary>
+/// The timestamps from which the spans of commands are built. Flushes are recorded only while tracing is active.
+/// </summary>
 internal sealed class MemberTraceTimings
 {
     /// <summary>The source of every member's spans.</summary>
     public static readonly ActivitySource ActivitySource = new(MemberMetrics.MeterName);
 
-    private const int MaxRecentFlushes = 16; // A command sees one or two; one that waits long for a majority need not list them all.
+    /// <summary>A command usually spans one or two flushes. The trace of a slow command may omit older ones.</summary>
+    private const int MaxRecentFlushes = 16;
 
     private readonly Lock _lock = new();
     private readonly Queue<(Instant Start, Instant End)> _recentFlushes = new(MaxRecentFlushes);
 
-    /// <summary>When the loop began its newest turn.</summary>
+    /// <summary>When the event loop began its latest step.</summary>
     public Instant StepStartedAt { get; set; }
 
-    /// <summary>Notes a flush that is over just now.</summary>
+    /// <summary>Records a flush that has just completed.</summary>
     public void RecordFlush(TimeSpan duration)
     {
         if (!ActivitySource.HasListeners())
@@ -48,11 +51,9 @@ internal sealed class MemberTraceTimings
     }
 }
 
-/// <summary>
-/// Tells the trace of its caller how a command went: it waited for the loop, was ordered and flushed, and applied.
-/// </summary>
+/// <summary>Adds spans to the caller's trace for queuing, replicating, flushing and applying a command.</summary>
 /// <remarks>
-/// All spans are made when it is over, of times that were noted, so that a command without a trace costs nothing.
+/// The spans are created from recorded timestamps after the command completes, so untraced commands have no overhead.
 /// </remarks>
 internal sealed class TracingCommandCallback(
     ICommandCallback caller,
@@ -65,7 +66,7 @@ internal sealed class TracingCommandCallback(
     private readonly Instant _submittedAt = StepClock.Now;
     private Instant _dequeuedAt = Instant.DistantFuture;
 
-    /// <summary>The loop has it, and begins a turn.</summary>
+    /// <summary>Records that the event loop has taken the command from the inbox.</summary>
     public void OnDequeued() => _dequeuedAt = StepClock.Now;
 
     public void OnCompleted(in CommandResult result, ulong position)
@@ -87,11 +88,11 @@ internal sealed class TracingCommandCallback(
         {
             EmitSpans(error, StepClock.Now);
         }
-#pragma warning disable CA1031 // Listeners are the program's, and may throw: that is told as of a task nobody waits for, and the loop goes on.
+#pragma warning disable CA1031 // An exception from an application's listener must not stop the event loop.
         catch (Exception failure)
 #pragma warning restore CA1031
         {
-            _ = Task.FromException(failure);
+            _ = Task.FromException(failure); // Reports it through TaskScheduler.UnobservedTaskException.
         }
 
         Activity.Current = current;

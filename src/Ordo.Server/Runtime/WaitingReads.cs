@@ -26,7 +26,8 @@ internal sealed class WaitingReads : IStateListener
         reads ??= [];
         if (reads.Count == reads.Capacity)
         {
-            reads.RemoveAll(static waitingRead => waitingRead.IsCompleted); // Before the list doubles, so that readers who come and go leave nothing.
+            // Remove canceled reads before the list grows, so that they do not accumulate.
+            reads.RemoveAll(static waitingRead => waitingRead.IsCompleted);
         }
 
         reads.Add(read);
@@ -56,7 +57,7 @@ internal sealed class WaitingReads : IStateListener
         }
     }
 
-    /// <summary>The member stops: everybody who waits gets a failure.</summary>
+    /// <summary>Fails all waiting reads, because the member has stopped or is isolated.</summary>
     public void FailAll(in Failure failure)
     {
         foreach (var read in _readsByWaitKey.Values.SelectMany(static reads => reads))
@@ -84,7 +85,7 @@ internal sealed class WaitingReads : IStateListener
 
 internal interface IWaitingRead : IStateReadCallback
 {
-    /// <summary>Whether nobody waits for it any more.</summary>
+    /// <summary>Whether the read has completed or was canceled.</summary>
     bool IsCompleted { get; }
 }
 
@@ -114,7 +115,7 @@ internal sealed class WaitingReadCompletionSource<T>(string name, Func<IStateVie
                 waitingReads.Add(name, this);
             }
         }
-#pragma warning disable CA1031 // As in ReadTask: the face gets its own exception, and the loop goes on.
+#pragma warning disable CA1031 // The caller receives the exception, which must not stop the event loop.
         catch (Exception failure)
 #pragma warning restore CA1031
         {

@@ -6,7 +6,7 @@ using System.Text;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What goes by a name: found by the name's bytes without allocating, and listed in ordinal order.</summary>
+/// <summary>A map from resource names to values, with allocation-free lookups and sorted listing.</summary>
 internal sealed class SortedNameMap<T>
     where T : class
 {
@@ -18,7 +18,7 @@ internal sealed class SortedNameMap<T>
 
     public int Count => _byName.Count;
 
-    /// <summary>All of them, in no order.</summary>
+    /// <summary>All values, in no particular order.</summary>
     public IReadOnlyCollection<T> Values => _byName.Values;
 
     public void Add(string name, T value)
@@ -35,16 +35,17 @@ internal sealed class SortedNameMap<T>
 
     public bool TryGet(string name, [NotNullWhen(true)] out T? value) => _byName.TryGetValue(name, out value);
 
-    /// <summary>Finds what a name stands for that a command holds.</summary>
+    /// <summary>Returns the value for the target name of an encoded command, or null.</summary>
     public T? Find(ReadOnlySpan<byte> name)
     {
         Span<char> text = stackalloc char[ResourceNameRules.MaxLength];
         return _byNameSpan.TryGetValue(text[..Encoding.ASCII.GetChars(name, text)], out var value) ? value : null;
     }
 
-    /// <summary>Those whose names come after <paramref name="after"/>, in ordinal order.</summary>
+    /// <summary>Returns the values whose names follow <paramref name="after"/>, in ordinal order.</summary>
+    /// <remarks>U+0000 and U+FFFF serve as bounds, because no valid name contains them.</remarks>
     public IEnumerable<T> EnumerateAfter(string after) =>
         string.CompareOrdinal(after, "\uFFFF") < 0
-            ? _sortedNames.GetViewBetween(after + '\0', "\uFFFF").Select(name => _byName[name]) // No name holds these characters.
+            ? _sortedNames.GetViewBetween(after + '\0', "\uFFFF").Select(name => _byName[name])
             : [];
 }

@@ -15,7 +15,7 @@ public sealed class CliErrorReportingTests : IDisposable
     public void Dispose() => _tempFolder.Dispose();
 
     [Theory]
-    [InlineData("chord", "a verb is missing")]
+    [InlineData("chord", "a command is missing")]
     [InlineData("chord nothing", "there is no 'ordo chord nothing'")]
     [InlineData("chord node", "'ordo chord node --help'")]
     [InlineData("chord node here", "the address must be HOST:PORT")]

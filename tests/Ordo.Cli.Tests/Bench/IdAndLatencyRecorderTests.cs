@@ -9,10 +9,10 @@ public sealed class IdAndLatencyRecorderTests
     [InlineData(1, null, new long[] { 3, 1, 2 })]
     [InlineData(1, null, new long[0])]
     [InlineData(10, null, new long[] { 21, 1, 11 })]
-    [InlineData(1, "2 was given to nobody, and 3 was", new long[] { 3, 1, 4 })]
-    [InlineData(1, "2 was given twice", new long[] { 2, 1, 2, 3 })]
-    [InlineData(1, "1 was given to nobody, and 2 was", new long[] { 2, 3 })]
-    [InlineData(10, "11 was given to nobody, and 21 was", new long[] { 1, 21 })]
+    [InlineData(1, "2 is missing before 3", new long[] { 3, 1, 4 })]
+    [InlineData(1, "2 was issued twice", new long[] { 2, 1, 2, 3 })]
+    [InlineData(1, "1 is missing before 2", new long[] { 2, 3 })]
+    [InlineData(10, "11 is missing before 21", new long[] { 1, 21 })]
     public void Reports_missing_and_duplicate_ids(int step, string? expectedViolation, long[] numbers)
     {
         var recorder = CreateRecorder(numbers.Select(number => (number, TimeSpan.Zero)));

@@ -37,7 +37,7 @@ public sealed class LoadRunTests
             callers: 2,
             LoadPlan.AllMembersTarget
         );
-        Assert.Equal("3 was given to nobody, and 4 was", result.IdViolation);
+        Assert.Equal("3 is missing before 4", result.IdViolation);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class LoadRunTests
             TestContext.Current.CancellationToken
         );
         var failure = await Assert.ThrowsAsync<CommandException>(() => running);
-        Assert.Contains("make --warm-up shorter", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("Use a shorter --warm-up", failure.Message, StringComparison.Ordinal);
         Assert.InRange(workload.RequestedMemberIndexes.Count, RequestsPerPhase, RequestsPerPhase + 3);
     }
 
@@ -143,7 +143,7 @@ public sealed class LoadRunTests
         Assert.InRange(result.TotalRequestCount, capacity, capacity + 3);
         Assert.Null(result.IdViolation);
         Assert.Contains(
-            "of 3600 s: no more than 100000 requests are kept",
+            "of 3600 s at the limit of 100000 recorded requests",
             Assert.Single(result.Warnings),
             StringComparison.Ordinal
         );
@@ -161,7 +161,7 @@ public sealed class LoadRunTests
         );
         Assert.Equal(warningCount, result.Warnings.Count);
         Assert.All(result.Warnings, warning =>
-            Assert.Contains("another member leads now", warning, StringComparison.Ordinal)
+            Assert.Contains("the leader changed", warning, StringComparison.Ordinal)
         );
     }
 

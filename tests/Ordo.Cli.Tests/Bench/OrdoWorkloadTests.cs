@@ -22,11 +22,7 @@ public sealed class OrdoWorkloadTests
         var failure = Assert.Throws<CommandException>(() =>
             OrdoWorkload.ValidateRangeAndGetFirstId(new IdRange(first, last, step), count)
         );
-        Assert.StartsWith(
-            "10 ids one after the other were asked for, and 11-",
-            failure.Message,
-            StringComparison.Ordinal
-        );
+        Assert.StartsWith("Requested 10 consecutive IDs, but received 11-", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

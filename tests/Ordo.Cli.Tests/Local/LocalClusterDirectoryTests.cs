@@ -63,7 +63,11 @@ public sealed class LocalClusterDirectoryTests : IDisposable
     public void File_at_the_data_path_is_reported_with_a_hint()
     {
         File.WriteAllText(DataPath, "a page");
-        Assert.Contains("Give --data a directory", AssertOpenFails(3, _freeBasePort).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "Set --data to a writable directory",
+            AssertOpenFails(3, _freeBasePort).Message,
+            StringComparison.Ordinal
+        );
     }
 
     private LocalClusterDirectory OpenDirectory(int? members, int? basePort) =>

@@ -55,7 +55,7 @@ public sealed class LocalClusterTests
         }
 
         var failure = await Assert.ThrowsAsync<CommandException>(() => running);
-        Assert.Contains("All members have ended", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("All members have exited", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

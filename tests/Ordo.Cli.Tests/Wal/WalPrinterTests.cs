@@ -28,7 +28,7 @@ public sealed class WalPrinterTests
                 entry 2 term 3: next-ids name=invoices count=5 key=order-1 origin=2/1/1 time=2026-11-21T00:00:00.000Z session=9/2/1
                 entry 3 term 3: create-sequence name=tickets start=100 step=10 keyRetentionMs=5000 origin=2/1/2 time=2026-11-21T00:00:00.000Z
               record 3 at 224: tail marker after record 2
-              record 4 at 256: 3 bytes that make no sense to this version
+              record 4 at 256: 3 bytes that this version cannot decode
             end in wal-0000000000000001.log at 296: record 5 comes next
             """,
             PrintAsText(CreateDiskWithSampleLog())
@@ -79,14 +79,18 @@ public sealed class WalPrinterTests
         var torn = CreateDiskWithSampleLog();
         torn.FlipBits("wal-0000000000000001.log", 256 + 32, 1);
         Assert.EndsWith(
-            "at 256: record 4 comes next; a torn record of 35 bytes follows, which the next start cuts",
+            "at 256: record 4 comes next; a torn record of 35 bytes follows, which the next start truncates",
             PrintAsText(torn),
             StringComparison.Ordinal
         );
 
         var damaged = CreateDiskWithSampleLog();
         damaged.FlipBits("wal-0000000000000001.log", 112 + 40, 1);
-        Assert.EndsWith("damage in wal-0000000000000001.log at 112", PrintAsText(damaged), StringComparison.Ordinal);
+        Assert.EndsWith(
+            "corruption in wal-0000000000000001.log at 112",
+            PrintAsText(damaged),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class IdRequestStatisticsTests
             )
         );
         Assert.Equal(
-            "5 ids in 0.2 s (32.7/s); 51 ms each, 101 ms at most; 1 gap to 101 ms; 1 failed",
+            "5 IDs in 0.2 s (32.7/s); 51 ms each, 101 ms at most; 1 stall up to 101 ms; 1 failed",
             IdRequestStatisticsFormatter.FormatSummary(statistics, reconnects: 0)
         );
     }
@@ -43,7 +43,7 @@ public sealed class IdRequestStatisticsTests
         AdvanceClockAndRecordResponse(statistics, 1, 1, 50);
         statistics.RecordUnknownOutcome();
         Assert.Equal(
-            "1 ids in 0.1 s (20.0/s); 50 ms each, 50 ms at most; 1 unknown; ids may have been taken that were not printed",
+            "1 IDs in 0.1 s (20.0/s); 50 ms each, 50 ms at most; 1 unknown; some IDs may have been issued but not printed",
             IdRequestStatisticsFormatter.FormatSummary(statistics, reconnects: 0)
         );
         Assert.EndsWith(
@@ -77,7 +77,7 @@ public sealed class IdRequestStatisticsTests
         );
         AdvanceClockAndRecordResponse(statistics, 41, 42, 200);
         Assert.Equal(
-            "10.0/s · last 42 · 200 ms · 127.0.0.1:7410 · 1 gap to 200 ms · 2 reconnects",
+            "10.0/s · last 42 · 200 ms · 127.0.0.1:7410 · 1 stall up to 200 ms · 2 reconnects",
             IdRequestStatisticsFormatter.FormatStatus(statistics, "127.0.0.1:7410", 2, null, 79)
         );
         Assert.Equal(

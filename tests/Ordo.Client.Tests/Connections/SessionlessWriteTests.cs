@@ -46,6 +46,16 @@ public sealed class SessionlessWriteTests
     }
 
     [Fact]
+    public async Task Client_fails_over_after_a_write_that_cannot_be_retried()
+    {
+        await using var harness = await StartAsync(TransportFailure);
+        var sequence = harness.Client.GetSequence("a");
+        await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(async () => await sequence.NextAsync());
+        Assert.Equal(1, await sequence.NextAsync("key"));
+        Assert.Equal(2, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
+    }
+
+    [Fact]
     public async Task Write_that_had_no_effect_is_retried()
     {
         await using var harness = await StartAsync(Unavailable, Rejected);

@@ -15,7 +15,7 @@ public sealed class UntrustedMemberTests
         await using var second = await FakeMember.StartAsync(new FakeCluster());
         await using var client = ClientHarness.CreateClient(CreateOptionsWithHttpsEndpoints(first, second));
         Assert.StartsWith(
-            "No member is trusted: ",
+            "TLS failed with every member. ",
             (
                 await Assert.ThrowsAsync<OrdoUnavailableException>(async () =>
                     await client.GetSequence("orders").NextAsync()
@@ -24,12 +24,12 @@ public sealed class UntrustedMemberTests
             StringComparison.Ordinal
         );
         Assert.StartsWith(
-            "No member is trusted: ",
+            "TLS failed with every member. ",
             (await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.GetSequence("orders").GetAsync())).Message,
             StringComparison.Ordinal
         );
         Assert.StartsWith(
-            "No member is trusted: ",
+            "TLS failed with every member. ",
             (
                 await Assert.ThrowsAsync<OrdoUnavailableException>(() => client.GetSequence("orders").RemoveAsync())
             ).Message,

@@ -53,13 +53,17 @@ public sealed class DependencyInjectionTests
     [InlineData(
         "Ordo:Endpoints:0",
         "nowhere",
-        "Ordo:Endpoints has 'nowhere'; allowed: host:port, http://host:port or https://host:port."
+        "Ordo:Endpoints contains the invalid address 'nowhere'. Use host:port, http://host:port or https://host:port."
     )]
-    [InlineData("Ordo:Timeout", "00:00:00", "Ordo:Timeout is 00:00:00; allowed: 00:00:00.0100000 to 00:10:00.")]
+    [InlineData(
+        "Ordo:Timeout",
+        "00:00:00",
+        "Ordo:Timeout is 00:00:00, which is out of range. Use 00:00:00.0100000 to 00:10:00."
+    )]
     [InlineData(
         "Ordo:StallTimeout",
         "1.00:00:00",
-        "Ordo:StallTimeout is 1.00:00:00; allowed: 00:00:00.1000000 to 00:10:00."
+        "Ordo:StallTimeout is 1.00:00:00, which is out of range. Use 00:00:00.1000000 to 00:10:00."
     )]
     public async Task Invalid_options_fail_host_startup(string key, string value, string expectedError)
     {
@@ -90,13 +94,17 @@ public sealed class DependencyInjectionTests
             .Services.GetRequiredService<HealthCheckService>()
             .CheckHealthAsync(TestContext.Current.CancellationToken);
         Assert.Equal(HealthStatus.Healthy, healthy.Status);
-        Assert.Equal("Member 1 answers; member 1 leads.", healthy.Entries["ordo"].Description);
+        Assert.Equal("Connected to member 1. The leader is member 1.", healthy.Entries["ordo"].Description);
         await harness.FakeMembers[0].StopAsync();
         var unhealthy = await host
             .Services.GetRequiredService<HealthCheckService>()
             .CheckHealthAsync(TestContext.Current.CancellationToken);
         Assert.Equal(HealthStatus.Unhealthy, unhealthy.Status);
-        Assert.StartsWith("No member answers. Last: ", unhealthy.Entries["ordo"].Description, StringComparison.Ordinal); // It did not wait for its time to be over.
+        Assert.StartsWith(
+            "No member is available. Last error: ",
+            unhealthy.Entries["ordo"].Description,
+            StringComparison.Ordinal
+        ); // It did not wait for its time to be over.
     }
 
     [Fact]

@@ -57,11 +57,11 @@ public sealed class BootstrapMachineTests
     {
         var machines = MemberIds.Select(member => CreateUnbootstrappedMachine(member, bootstrap: true)).ToArray();
         Assert.Equal(
-            new HandshakeRejection("Member 1 is not part of a formed cluster yet.", IsTransient: true),
+            new HandshakeRejection("Member 1 does not belong to a cluster yet.", IsTransient: true),
             machines[0].HandleHandshake(machines[1].CreateOutgoingHandshake(MemberIds[0]))
         );
         Assert.Equal(
-            new HandshakeRejection("Member 3 is not part of a formed cluster yet.", IsTransient: true),
+            new HandshakeRejection("Member 3 does not belong to a cluster yet.", IsTransient: true),
             machines[0].HandleHandshake(machines[2].CreateOutgoingHandshake(MemberIds[0]))
         );
         var restarted = new BootstrapMachine(MemberIds, machines[1].Identity, bootstrap: false, Guid.NewGuid());

@@ -34,12 +34,12 @@ public sealed class ReconfigurationTests
         _cluster.IsolatedMemberIds.Add(unreachable);
         _cluster.RunFor(2500);
         Assert.Contains(
-            $"{unreachable} cannot be heard",
+            $"unreachable members first: {unreachable}.",
             RequestChangeAndGetRejectionReason(new MembershipChange.RemoveMember(FollowerIds[1].Value)),
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "is there with its directory",
+            "is running with its data directory",
             RequestChangeAndGetRejectionReason(new MembershipChange.ReplaceMember(FollowerIds[1].Value)),
             StringComparison.Ordinal
         );
@@ -60,7 +60,7 @@ public sealed class ReconfigurationTests
         Assert.Equal(
             new Failure(
                 FailureKind.Unavailable,
-                $"Member {_cluster.LeaderId} leads, and this one does not. Send the request there."
+                $"This member is not the leader. Send the request to member {_cluster.LeaderId}."
             ),
             callback.Failure
         );
@@ -76,7 +76,7 @@ public sealed class ReconfigurationTests
         );
         _cluster.RunUntil(() => first.Result is not null && second.Failure is not null);
         Assert.Contains(
-            "Another change of the members is under way",
+            "Another membership change is in progress",
             second.Failure!.Value.Reason,
             StringComparison.Ordinal
         );

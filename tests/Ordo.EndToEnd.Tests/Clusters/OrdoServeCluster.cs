@@ -93,7 +93,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     /// </summary>
     public static bool IsUnexpectedWarningLogLine(string line) =>
         line.Contains(" warn: ", StringComparison.Ordinal)
-        && !line.Contains(" is out of reach for ", StringComparison.Ordinal);
+        && !line.Contains(" has been unreachable for ", StringComparison.Ordinal);
 
     /// <summary>Sets a section of <c>ordo.json</c>. A member reads the file when it starts.</summary>
     public void SetConfigSection(string section, JsonObject settings)

@@ -39,6 +39,16 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
 
     [Theory]
     [ClassData(typeof(AllTransports))]
+    public async Task Invalid_checkpoint_interval_is_rejected(Transport transport)
+    {
+        var topic = clients.GetClient(transport).GetTopic($"invalid-interval-{transport}");
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() =>
+            topic.JoinAsync<CounterState>(new ReplicaOptions { CheckpointInterval = 0 }, TestCancellationToken)
+        );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
     public async Task Late_replica_starts_from_the_latest_checkpoint(Transport transport)
     {
         var topic = clients.GetClient(transport).GetTopic($"late-{transport}");
@@ -67,7 +77,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() =>
             replica.SubmitAsync(new IncrementCommand("a", -1), TestCancellationToken)
         );
-        Assert.Contains("stands still at offset 2: No negative counts.", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("is stuck at offset 2: No negative counts.", exception.Message, StringComparison.Ordinal);
         await Assert.ThrowsAsync<OrdoRejectedException>(() =>
             replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken)
         );

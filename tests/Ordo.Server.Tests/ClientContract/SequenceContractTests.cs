@@ -158,6 +158,9 @@ public sealed class SequenceContractTests : IAsyncLifetime
             orders.GetByIdempotencyKeyAsync("two words", cancellationToken: token)
         );
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>("readLevel", () => orders.GetAsync((ReadLevel)7, token));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>("readLevel", () =>
+            orders.DescribeIdempotencyKeyAsync("key", (ReadLevel)7, token)
+        );
         Assert.Empty(await ListSequenceNamesAsync(client));
     }
 

@@ -175,7 +175,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             conflictingHost.StartAsync(TestCancellationToken)
         );
         Assert.Equal(
-            $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another apiPort in its configuration.",
+            $"Port {port} of 127.0.0.1 is taken. Stop the process that uses it, or give member 1 another apiPort in its configuration.",
             failure.Message
         );
         conflictingHost.Dispose();
@@ -212,7 +212,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
             .CheckHealthAsync(TestCancellationToken);
         Assert.Equal(HealthStatus.Degraded, report.Status);
         Assert.StartsWith(
-            "The cluster is being formed",
+            "The cluster is being bootstrapped",
             report.Entries["ordo-member"].Description,
             StringComparison.Ordinal
         );
@@ -244,7 +244,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         Assert.True(failure is OrdoOutcomeUnknownException or OrdoUnavailableException, $"{failure}");
         await stopping.Task.WaitAsync(TestCancellationToken);
         var line = Assert.Single(log.GetEntries(), line => line.Level == LogLevel.Critical).Text;
-        Assert.Matches("^Member 1 cannot go on, and the program stops with it: .*Injected: the flush.*$", line);
+        Assert.Matches("^Stopping the application because member 1 failed: .*Injected: the flush.*$", line);
         Assert.Equal(1, Environment.ExitCode);
         Environment.ExitCode = exitCode;
         await host.StopAsync(TestCancellationToken);

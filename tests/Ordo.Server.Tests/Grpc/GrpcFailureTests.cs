@@ -83,7 +83,7 @@ public sealed class GrpcFailureTests
         var first = await Task.WhenAny(calls);
         var unavailable = await AssertThrowsRpcExceptionAsync(first);
         Assert.Equal((StatusCode.Unavailable, "unavailable"), GetStatusAndReason(unavailable));
-        Assert.StartsWith("Busy: 5 commands wait", unavailable.Status.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("Busy: 5 commands are pending", unavailable.Status.Detail, StringComparison.Ordinal);
         await cluster.StartMemberAsync(2);
         var responses = await Task.WhenAll(calls.Where(task => task != first));
         Assert.Equal([1, 2, 3, 4, 5], responses.Select(response => response.First).Order());

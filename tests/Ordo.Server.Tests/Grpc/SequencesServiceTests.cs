@@ -417,11 +417,7 @@ public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFi
             Command command = status switch
             {
                 CommandStatus.UserNotFound => new SetAccessCommand("user", default, []),
-                CommandStatus.ConsumerNotFound => new SetConsumerOffsetCommand(
-                    "g:x",
-                    "consumer",
-                    1
-                ),
+                CommandStatus.ConsumerNotFound => new SetConsumerOffsetCommand("g:x", "consumer", 1),
                 _ => new NextIdsCommand("g:x"),
             };
             var error = CommandErrors.FromResult(CommandResult.FromStatus(status, payload), command).ToRpcException();

@@ -15,14 +15,18 @@ public sealed class ConnectionLimitTests
         clock.Advance(TimeSpan.FromSeconds(59.999));
         limiter.RecordRejection();
         Assert.Equal(
-            ["Warning: The API port has its 2 connections; 1 more were closed since the start. Close some."],
+            [
+                "Warning: Rejected a connection. The API port is at its limit of 2 connections "
+                    + "(1 rejected since startup). Close some.",
+            ],
             log.Messages
         );
         clock.Advance(TimeSpan.FromMilliseconds(1));
         limiter.RecordRejection();
         limiter.RecordRejection();
         Assert.Equal(
-            "Warning: The API port has its 2 connections; 4 more were closed since the start. Close some.",
+            "Warning: Rejected a connection. The API port is at its limit of 2 connections "
+                + "(4 rejected since startup). Close some.",
             log.Messages[^1]
         );
         Assert.Equal((2, 5L), (log.Messages.Count, limiter.RejectedCount));
@@ -45,7 +49,7 @@ public sealed class ConnectionLimitTests
     {
         new FileDescriptorBudget(500).EnsureSufficient();
         Assert.StartsWith(
-            "This process may have only 256 files open",
+            "The open file limit is only 256",
             Assert.Throws<ServerStartException>(new FileDescriptorBudget(256).EnsureSufficient).Message,
             StringComparison.Ordinal
         );

@@ -60,7 +60,11 @@ public sealed class HttpFailureTests
             (HttpStatusCode.ServiceUnavailable, "unavailable", "1"),
             (unavailable.Status, unavailable.ErrorCode, unavailable.GetHeader("Retry-After"))
         );
-        Assert.StartsWith("Busy: 5 commands wait", (string?)unavailable.BodyJson["detail"], StringComparison.Ordinal);
+        Assert.StartsWith(
+            "Busy: 5 commands are pending",
+            (string?)unavailable.BodyJson["detail"],
+            StringComparison.Ordinal
+        );
 
         await cluster.StartMemberAsync(2);
         var responses = await Task.WhenAll(requests.Where(task => task != first));

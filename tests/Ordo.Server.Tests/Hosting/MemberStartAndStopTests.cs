@@ -26,7 +26,7 @@ public sealed class MemberStartAndStopTests
                 server.StartAsync(TestContext.Current.CancellationToken)
             );
             Assert.Equal(
-                $"Port {port} of 127.0.0.1 is taken. Stop what listens there, or give member 1 another {settingName} in its configuration.",
+                $"Port {port} of 127.0.0.1 is taken. Stop the process that uses it, or give member 1 another {settingName} in its configuration.",
                 failure.Message
             );
         }
@@ -90,14 +90,15 @@ public sealed class MemberStartAndStopTests
             server.StartAsync(TestContext.Current.CancellationToken)
         );
         Assert.Equal(
-            "listen is 192.0.2.1, which is no address of this machine. Give member 1 one that is: --set listen=ADDRESS, or * for all.",
+            "listen is 192.0.2.1, which is not an address of this machine. Start member 1 with "
+                + "--set listen=ADDRESS, using a local address or *.",
             failure.Message
         );
     }
 
     [Theory]
-    [InlineData(SocketError.AccessDenied, "may not be listened on by this user")]
-    [InlineData(SocketError.NetworkDown, "cannot be listened on: ")]
+    [InlineData(SocketError.AccessDenied, "cannot be opened by this user")]
+    [InlineData(SocketError.NetworkDown, "cannot be opened: ")]
     public async Task Other_bind_errors_are_reported_in_one_line(SocketError error, string expectedText)
     {
         await using var cluster = new TestCluster(1);

@@ -127,23 +127,27 @@ public sealed class ServerTlsTests : IDisposable
             "tls:certificate is ",
             "it cannot be read: "
         );
-        AssertStartupFails(WriteTlsFiles("hello", key), "tls:certificate is ", "it holds no certificate in PEM.");
+        AssertStartupFails(WriteTlsFiles("hello", key), "tls:certificate is ", "the file contains no PEM certificate.");
         AssertStartupFails(
             WriteTlsFiles("-----BEGIN CERTIFICATE-----\nMAAA\n-----END CERTIFICATE-----\n", key),
             "tls:certificate is ",
-            "it holds no certificate in PEM."
+            "the file contains no PEM certificate."
         );
         AssertStartupFails(
             WriteTlsFiles(pem, "hello"),
             "tls:key is ",
-            "it holds no private key in PEM that belongs to tls:certificate"
+            "the file contains no PEM private key that matches tls:certificate"
         );
         AssertStartupFails(
             WriteTlsFiles(pem, otherKey.ExportPkcs8PrivateKeyPem()),
             "tls:key is ",
-            "it holds no private key in PEM that belongs to tls:certificate"
+            "the file contains no PEM private key that matches tls:certificate"
         );
-        AssertStartupFails(WriteTlsFiles(pem, encrypted), "tls:key is ", "it holds no private key without a password.");
+        AssertStartupFails(
+            WriteTlsFiles(pem, encrypted),
+            "tls:key is ",
+            "the file contains no unencrypted private key."
+        );
         AssertStartupFails(
             WriteTlsFiles(pem, key) with
             {
@@ -155,12 +159,12 @@ public sealed class ServerTlsTests : IDisposable
         AssertStartupFails(
             WriteTlsFiles(expired.ExportCertificatePem(), key),
             "tls:certificate is ",
-            "it is valid from "
+            "the certificate is valid from "
         );
         AssertStartupFails(
             WriteTlsFiles(notYetValid.ExportCertificatePem(), key),
             "tls:certificate is ",
-            "it is valid from "
+            "the certificate is valid from "
         );
     }
 

@@ -93,7 +93,7 @@ public sealed class LeadershipTransferTests
     [Theory]
     [InlineData("{}", HttpStatusCode.Conflict, "No other member has taken over")]
     [InlineData("""{"to":1}""", HttpStatusCode.OK, """{"leader":1}""")]
-    [InlineData("""{"to":2}""", HttpStatusCode.BadRequest, "There is no member 2; the cluster has 1.")]
+    [InlineData("""{"to":2}""", HttpStatusCode.BadRequest, "There is no member 2. Use one of these member IDs: 1.")]
     [InlineData("""{"to":"one"}""", HttpStatusCode.BadRequest, "Use a whole number from 1 to 255.")]
     public async Task Single_member_cluster_accepts_only_a_transfer_to_itself(
         string body,

@@ -206,7 +206,7 @@ public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : I
     [InlineData("""{"format":"INV-{id}","period":"year"}""", "need {yyyy}")]
     [InlineData("""{"format":"INV-{id}","period":"week"}""", "year, month or day")]
     [InlineData("""{"format":"{yyyy}-{id}","period":"year","yearBegins":"02-29"}""", "29th of February")]
-    [InlineData("""{"format":"{yyyy}-{id}","period":"year","starts":{"2026-12":5}}""", "'2026-12' is no period")]
+    [InlineData("""{"format":"{yyyy}-{id}","period":"year","starts":{"2026-12":5}}""", "Invalid period '2026-12'")]
     [InlineData("""{"format":"{id}","step":10}""", "leave out step")]
     [InlineData("""{"period":"year"}""", "need a format")]
     public async Task Rejects_an_invalid_format_with_the_reason(string body, string expectedDetail)

@@ -71,6 +71,33 @@ public sealed class InProcessOperationTests(SingleMemberFixture member) : Operat
     }
 
     [Fact]
+    public async Task A_stopping_stream_ends_even_if_the_client_keeps_sending()
+    {
+        using var stopping = new CancellationTokenSource();
+        var topics = new TopicsClient(
+            new InProcessCallInvoker(Member.Server.MemberHost, Eventually.DefaultTimeout, stopping.Token)
+        );
+        using var stream = topics.PublishStream(cancellationToken: Cancellation);
+        var invalidItems = new NextFrame { Items = { Enumerable.Repeat(new NextItem(), 1024) } };
+
+        // Unread replies keep the stream open while it ignores more items than may be outstanding.
+        await SendFramesAsync(3);
+        await stopping.CancelAsync();
+        await SendFramesAsync(9).WaitAsync(Eventually.DefaultTimeout, Cancellation);
+
+        var replies = stream.ResponseStream.ReadAllAsync(Cancellation).ToListAsync(Cancellation).AsTask();
+        await AssertFailsAsync(StatusCode.Unavailable, "unavailable", replies);
+
+        async Task SendFramesAsync(int count)
+        {
+            for (var i = 0; i < count; i++)
+            {
+                await stream.RequestStream.WriteAsync(invalidItems, Cancellation);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_deadline_ends_a_waiting_call()
     {
         using var call = new TopicsClient(Invoker).Subscribe(

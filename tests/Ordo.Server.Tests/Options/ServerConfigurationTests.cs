@@ -99,7 +99,7 @@ public sealed class ServerConfigurationTests : IDisposable
 
     [Theory]
     [InlineData("member", "3", "member is '3' (command line); allowed: one of 1, 2.")]
-    [InlineData("member", "x", "member is 'x' (command line); allowed: 0 to 255 (the id of one of the members).")]
+    [InlineData("member", "x", "member is 'x' (command line); allowed: 0 to 255 (the ID of one of the members).")]
     [InlineData("bootstrap", "yes", "bootstrap is 'yes' (command line); allowed: true, false.")]
     [InlineData(
         "election:timeoutMinMs",
@@ -155,7 +155,7 @@ public sealed class ServerConfigurationTests : IDisposable
     [InlineData(
         "cluster:members:1:id",
         "1",
-        "cluster:members is 'a list with id 1 twice' (command line); allowed: each id once."
+        "cluster:members is 'a list with ID 1 twice' (command line); allowed: each ID once."
     )]
     [InlineData(
         "cluster:members:1:peerPort",
@@ -233,7 +233,7 @@ public sealed class ServerConfigurationTests : IDisposable
                 ("member", "1")
             )
         );
-        Assert.Equal("cluster:members is 'a list with id 1 twice' (file); allowed: each id once.", failure.Message);
+        Assert.Equal("cluster:members is 'a list with ID 1 twice' (file); allowed: each ID once.", failure.Message);
     }
 
     [Fact]

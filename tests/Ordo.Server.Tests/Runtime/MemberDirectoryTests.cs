@@ -33,7 +33,7 @@ public sealed class MemberDirectoryTests
 
         using var reopened = DataDirectories.Open(disk, "data", LocalMemberId);
         var exception = Assert.Throws<MemberInvariantException>(() => reopened.OpenStorage(new WalOptions()));
-        Assert.Contains("its log is gone", exception.Message, StringComparison.Ordinal);
+        Assert.Contains("its log is missing", exception.Message, StringComparison.Ordinal);
         Assert.DoesNotContain(disk.ListFiles(), name => name.StartsWith("wal-", StringComparison.Ordinal));
     }
 

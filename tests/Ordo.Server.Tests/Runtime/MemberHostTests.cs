@@ -455,7 +455,7 @@ public sealed class MemberHostTests : IDisposable
         for (var attempt = 0; attempt < 3; attempt++)
         {
             _timeProvider.Advance(TimeSpan.FromSeconds(6));
-            await _logger.WaitForMessageAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 is out of reach for");
+            await _logger.WaitForMessageAsync(LogLevel.Warning, "Member 2 at 127.0.0.1:1 has been unreachable for");
         }
 
         Assert.Single(_logger.GetMessages(LogLevel.Warning));

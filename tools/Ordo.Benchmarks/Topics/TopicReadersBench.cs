@@ -41,10 +41,10 @@ internal static class TopicReadersBench
         table.WriteToConsole();
         if (received != expected)
         {
-            throw new CommandException($"A message was lost or doubled: {received} were read, not {expected}.");
+            throw new CommandException($"A message was lost or duplicated: {received} were read, not {expected}.");
         }
 
-        Console.Out.WriteLine($"No message was lost or doubled: {received} read.");
+        Console.Out.WriteLine($"No message was lost or duplicated: {received} read.");
     }
 
     private static async Task<(double P50, double P99)> MeasurePublishToReadLatencyAsync(

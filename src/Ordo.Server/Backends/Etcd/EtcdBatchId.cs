@@ -3,18 +3,18 @@ using Ordo.Primitives;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>
-/// The origin of a batch's first command. Its key begins with that, so the keys of a member sort as its commands do.
-/// </summary>
+/// <summary>Identifies a batch by the origin of its first command.</summary>
 /// <remarks>
-/// The key ends with a hash of the value: whoever writes it once more changes neither its bytes nor its create
-/// revision.
+/// The etcd key begins with this ID, so the keys of a member sort in the order of its commands. The key ends with a
+/// hash of the value, so a repeated put changes neither the value nor the create revision.
 /// </remarks>
 internal readonly record struct EtcdBatchId(MemberId Member, ulong Incarnation, ulong FirstCommandNumber)
 {
     public const string LogKeyPrefix = "log/";
 
-    /// <summary>Null when the key is none of a batch, or of one with other bytes.</summary>
+    /// <summary>
+    /// Parses the key of a batch. Returns null if the key is malformed or its hash does not match the value.
+    /// </summary>
     public static EtcdBatchId? TryParse(EtcdKeyValue batch) =>
         batch.RelativeKey.Split('/', '-') is ["log", var memberText, var incarnationText, var numberText, var hash]
         && hash == ComputeValueHash(batch.Value)
@@ -34,13 +34,16 @@ internal readonly record struct EtcdBatchId(MemberId Member, ulong Incarnation, 
     private static string ComputeValueHash(ReadOnlyMemory<byte> value) => $"{Hash64.Compute(value.Span):x16}";
 }
 
-/// <summary>The keys from one on, and before another, without the prefix of the cluster.</summary>
+/// <summary>
+/// A range of keys, relative to the cluster's prefix. The start is inclusive and the end is exclusive.
+/// </summary>
 internal readonly record struct EtcdKeyRange(string Start, string End)
 {
-    /// <summary>A key; or all below one that ends with a stroke, behind which the zero sorts.</summary>
+    /// <summary>Returns the range of one key, or of all keys below a prefix if the name ends with a slash.</summary>
+    /// <remarks>The range of a prefix ends at '0', which is the character after '/'.</remarks>
     public static EtcdKeyRange ForKeyOrPrefix(string name) =>
         name.EndsWith('/') ? new(name, $"{name[..^1]}0") : new(name, GetSuccessorKey(name));
 
-    /// <summary>The first key that can follow one.</summary>
+    /// <summary>Returns the smallest key that is greater than the given key.</summary>
     public static string GetSuccessorKey(string name) => $"{name}\0";
 }

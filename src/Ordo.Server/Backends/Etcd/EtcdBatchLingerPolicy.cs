@@ -3,32 +3,37 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// When the next batch of a member leaves: a put costs etcd the same whatever it holds, so callers share one.
+/// Decides how long a batch waits for more commands. The cost of a put hardly depends on its size, so larger batches
+/// increase throughput.
 /// </summary>
-/// <remarks>Callers who are answered tend to ask again. The next batch waits for as many as the last one held, and no
-/// longer than that one was under way: callers who do not come back cost the others one more put's time at
-/// most.</remarks>
+/// <remarks>
+/// Clients often send their next request as soon as they receive a response. The next batch therefore waits for as many
+/// new commands as the previous batch contained. It waits no longer than the previous put took, so the added latency is
+/// at most that of one put.
+/// </remarks>
 internal sealed class EtcdBatchLingerPolicy
 {
-    private const int MinCallersToLinger = 8; // Fewer wait for nobody.
-    private static readonly TimeSpan MaxLinger = TimeSpan.FromMilliseconds(10); // A put that met an election says nothing of callers.
+    private const int MinCallersToLinger = 8;
+
+    /// <summary>Limits the wait after an unusually slow put, such as one during an etcd election.</summary>
+    private static readonly TimeSpan MaxLinger = TimeSpan.FromMilliseconds(10);
 
     private int _lastBatchSize;
     private Instant _lastSentAt;
     private int _expectedCommandCount;
     private Instant _lingerUntil;
 
-    /// <summary>Until when so many commands wait for more; null when they go now.</summary>
+    /// <summary>Returns the time until which to wait for more commands, or null to send the batch now.</summary>
     public Instant? GetLingerDeadline(Instant now, int pendingCount) =>
         _expectedCommandCount >= MinCallersToLinger && pendingCount < _expectedCommandCount && now < _lingerUntil
             ? _lingerUntil
             : null;
 
-    /// <summary>A batch has left. When it had no room for all, the rest need not wait for its callers.</summary>
+    /// <summary>Records that a batch was sent. After a full batch, the remaining commands do not wait.</summary>
     public void OnBatchSent(Instant now, int commands, bool wasFull) =>
         (_lastBatchSize, _lastSentAt) = (wasFull ? 0 : commands, now);
 
-    /// <summary>That batch is delivered, while so many commands wait.</summary>
+    /// <summary>Records that the last batch was delivered, and starts the wait for the next one.</summary>
     public void OnBatchCommitted(Instant now, int pendingCount) =>
         (_expectedCommandCount, _lingerUntil) = (
             _lastBatchSize + pendingCount,

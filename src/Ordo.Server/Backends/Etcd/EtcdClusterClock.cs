@@ -3,21 +3,26 @@ using Ordo.Primitives;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// The age of the cluster (INVARIANTS 4) as one member knows it: what etcd told last, and the moment since then.
+/// Estimates the cluster time from the last value in etcd and the local time that has elapsed since.
 /// </summary>
-/// <remarks>The member that holds the lease key writes its own into etcd each second, and so makes it grow. Every batch
-/// carries that of its sender: a command that got the age of before a quiet night would lose that night of the life of
-/// its key.</remarks>
+/// <remarks>
+/// The member whose lease holds the <c>age</c> key advances the cluster time by writing its estimate to etcd every
+/// second. Every batch carries the estimate of its sender. Otherwise, the first command after an idle period would get
+/// an outdated time, and its idempotency key would expire early.
+/// </remarks>
 internal sealed class EtcdClusterClock
 {
-    private const long MaxExtrapolationMs = 2000; // While nobody writes it, it stands still: things live longer.
+    /// <summary>
+    /// If no member writes the time, the estimate stops advancing, so keys expire late and never early.
+    /// </summary>
+    private const long MaxExtrapolationMs = 2000;
     private static readonly TimeSpan MaxStaleness = TimeSpan.FromSeconds(3);
 
     private long _lastObservedClusterTimeMs;
     private Instant _observedAt;
     private Instant _freshUntil = Instant.DistantPast;
 
-    /// <summary>etcd has held this age at some moment between two.</summary>
+    /// <summary>Records a cluster time that etcd held at some instant between the request and its response.</summary>
     public void RecordObservedClusterTime(long clusterTimeMs, Instant requestedAt, Instant now)
     {
         (_lastObservedClusterTimeMs, _observedAt) =
@@ -27,7 +32,9 @@ internal sealed class EtcdClusterClock
         _freshUntil = requestedAt + MaxStaleness;
     }
 
-    /// <summary>In ms; null when the member has not heard it lately, so that others may be far ahead.</summary>
+    /// <summary>
+    /// Returns the estimate, or null if the last observation is so old that other members may be far ahead.
+    /// </summary>
     public long? EstimateClusterTimeMs(Instant now) =>
         now < _freshUntil
             ? _lastObservedClusterTimeMs

@@ -2,17 +2,30 @@ using Ordo.Primitives;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>The value of a key of the log: an age, and commands (docs/FORMATS.md, "Keys in etcd").</summary>
-/// <remarks>Commands that follow each other differ in a few bytes, and only those are written: etcd keeps each value
-/// until somebody compacts it, and flushes small ones faster.</remarks>
+/// <summary>
+/// Encodes the value of a log key, which holds a cluster time and commands. See "Keys in etcd" in docs/FORMATS.md.
+/// </summary>
+/// <remarks>
+/// Consecutive commands often differ in only a few bytes, so they are delta-encoded. Small values matter because etcd
+/// flushes them faster and keeps every value until it is compacted.
+/// </remarks>
 internal static class EtcdCommandBatchCodec
 {
-    private const int MaxCommandsPerBatch = 1 << 15; // A term has 16 bits for the place.
-    private const int MaxBatchBytes = 1 << 20; // Of all commands, unless one is alone. etcd takes requests of 1.5 MiB by default.
-    private const int MaxDeltaEncodedLength = byte.MaxValue; // A place is one byte.
-    private const byte DeltaMarker = 0; // Where the length would stand: no command is empty.
+    /// <summary>The term of an entry has 16 bits for its offset in the batch.</summary>
+    private const int MaxCommandsPerBatch = 1 << 15;
 
-    /// <summary>Takes as many commands out of a queue as one batch holds.</summary>
+    /// <summary>
+    /// By default, etcd accepts requests of 1.5 MiB. A batch with a single command may exceed this limit.
+    /// </summary>
+    private const int MaxBatchBytes = 1 << 20;
+
+    /// <summary>An offset in a delta is one byte.</summary>
+    private const int MaxDeltaEncodedLength = byte.MaxValue;
+
+    /// <summary>Replaces the length of a command. This is unambiguous because no command is empty.</summary>
+    private const byte DeltaMarker = 0;
+
+    /// <summary>Dequeues and encodes as many commands as fit into one batch.</summary>
     public static ReadOnlyMemory<byte> DequeueAndEncode(long clusterTimeMs, Queue<ReadOnlyMemory<byte>> commands)
     {
         var writer = new ByteWriter();
@@ -39,13 +52,13 @@ internal static class EtcdCommandBatchCodec
         return writer.WrittenMemory;
     }
 
-    /// <summary>Fills a list with the commands of a batch; false when it is none.</summary>
+    /// <summary>Decodes the commands of a batch into a list. Returns false if the value is malformed.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> value, out long clusterTimeMs, List<ReadOnlyMemory<byte>> commands)
     {
         var reader = new ByteReader(value.Span);
         clusterTimeMs = (long)reader.ReadVarUInt64();
         commands.Clear();
-        Memory<byte> buffer = default; // One array for many commands: the collector has fewer to follow.
+        Memory<byte> buffer = default; // Several commands share one array to reduce garbage collection.
         while (reader.RemainingBytes > 0 && !reader.HasFailed && commands.Count < MaxCommandsPerBatch)
         {
             if (reader.ReadLengthPrefixedBytes().Length is > DeltaMarker and var length)
@@ -81,7 +94,7 @@ internal static class EtcdCommandBatchCodec
     }
 
     /// <summary>
-    /// Writes the places where a command differs from the one before it, each with its byte, if that is shorter.
+    /// Writes the offset and value of each byte that differs from the previous command, if that saves space.
     /// </summary>
     private static bool TryWriteDelta(ByteWriter writer, ReadOnlySpan<byte> previous, ReadOnlySpan<byte> command)
     {

@@ -9,13 +9,13 @@ using Ordo.Shared;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>The connection to the server of etcd that leads, and to the next one when that does not answer.</summary>
-/// <remarks>Calls throw an <see cref="RpcException"/> only when etcd refuses, and would do so again.</remarks>
+/// <summary>Connects to etcd. It prefers the leader, and fails over to the next server when a call fails.</summary>
+/// <remarks>Calls throw an <see cref="RpcException"/> only for errors that are not transient.</remarks>
 internal sealed partial class EtcdConnection : IDisposable
 {
     private const int OutageThresholdMs = 3000; // Longer than an election of etcd takes by default.
     private const long NoOutage = -1;
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2); // A call that its leader's death has lost is made again.
+    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
     private readonly EtcdBackendOptions _options;
@@ -43,7 +43,7 @@ internal sealed partial class EtcdConnection : IDisposable
             [
                 .. options.ServerAddresses.Select(server =>
                     GrpcChannel.ForAddress(
-                        server.Contains("://", StringComparison.Ordinal) ? server : $"http://{server}",
+                        EtcdBackendOptions.ParseServer(server)!,
                         new GrpcChannelOptions
                         {
                             MaxReceiveMessageSize = null,
@@ -61,7 +61,8 @@ internal sealed partial class EtcdConnection : IDisposable
             when (failure is CryptographicException or IOException or UnauthorizedAccessException or ArgumentException)
         {
             throw new MemberInvariantException(
-                $"etcd:ca, etcd:certificate and etcd:key must be files in PEM: {failure.Message}"
+                $"Cannot load the TLS files for etcd: {failure.Message} "
+                    + "Set etcd:ca, etcd:certificate and etcd:key to readable PEM files."
             );
         }
 
@@ -70,11 +71,11 @@ internal sealed partial class EtcdConnection : IDisposable
 
     public string DisplayName => $"etcd at {string.Join(", ", _options.ServerAddresses)}";
 
-    /// <summary>Whether etcd has no room for a write.</summary>
+    /// <summary>Returns whether etcd rejected a request because its storage quota is exhausted.</summary>
     public static bool IsNoSpaceError(RpcException failure) => failure.StatusCode == StatusCode.ResourceExhausted;
 
-    /// <summary>Calls until there is an answer.</summary>
-    /// <param name="timeout">How long one try may take; by default two seconds.</param>
+    /// <summary>Makes a call, and retries it after every transient failure.</summary>
+    /// <param name="timeout">The timeout of each attempt. The default is two seconds.</param>
     public async Task<T> CallWithRetryAsync<T>(
         Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> call,
         TimeSpan? timeout = null
@@ -97,7 +98,7 @@ internal sealed partial class EtcdConnection : IDisposable
         }
     }
 
-    /// <summary>Renews a lease; null when the outcome is not known.</summary>
+    /// <summary>Renews a lease. Returns null if the outcome is unknown.</summary>
     public Task<LeaseKeepAliveResponse?> RenewLeaseAsync(long lease) =>
         CallOnceOrSwitchServerAsync(
             _currentServer,
@@ -111,7 +112,9 @@ internal sealed partial class EtcdConnection : IDisposable
             CallTimeout
         );
 
-    /// <summary>What a watch says until its server fails, loses its leader, or is left for another one.</summary>
+    /// <summary>
+    /// Streams watch responses until the server fails or loses its leader, or the connection switches servers.
+    /// </summary>
     public async IAsyncEnumerable<WatchResponse> WatchAsync(WatchRequest request)
     {
         var selection = _currentServer;
@@ -129,7 +132,7 @@ internal sealed partial class EtcdConnection : IDisposable
             }
             catch (RpcException failure) when (IsTransient(failure))
             {
-                hasResponse = false; // The next one finds out what is the matter.
+                hasResponse = false; // If the failure persists, the next watch reports it.
             }
         }
 
@@ -145,19 +148,21 @@ internal sealed partial class EtcdConnection : IDisposable
             watchStop.CancelAfter(Timeout.Infinite);
             return isOpen
                 ? call
-                : throw new RpcException(new Status(StatusCode.Unavailable, "it ends watches at once"));
+                : throw new RpcException(new Status(StatusCode.Unavailable, "the server closed the watch immediately"));
         }
     }
 
     /// <summary>
-    /// Asks the server how it is, and leaves it for the one that leads, which knows one hop sooner what is ordered.
+    /// Returns the status of the current server, and starts to switch to the leader. The leader learns of commits one
+    /// network hop earlier than its followers.
     /// </summary>
     public async Task<StatusResponse> GetStatusAndSwitchToLeaderAsync()
     {
         var status = await CallWithRetryAsync(
             (server, call) => new Maintenance.MaintenanceClient(server).StatusAsync(new StatusRequest(), call)
         );
-        if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _currentServer)) // Once: it may be none of the list.
+        // Search only once for each leader, because the leader may not be among the configured servers.
+        if (status.Leader != status.Header.MemberId && _lastLeaderSearch != (status.Leader, _currentServer))
         {
             _lastLeaderSearch = (status.Leader, _currentServer);
             for (var server = 0; server < _channels.Length; server++)
@@ -192,11 +197,11 @@ internal sealed partial class EtcdConnection : IDisposable
         }
         catch (RpcException)
         {
-            // This one does not lead, then.
+            // The connection does not switch to a server that fails.
         }
     }
 
-    /// <summary>Calls once; null when the outcome is not known.</summary>
+    /// <summary>Makes one attempt. After a transient failure, switches to the next server and returns null.</summary>
     private async Task<T?> CallOnceOrSwitchServerAsync<T>(
         ServerSelection selection,
         Func<CallInvoker, CallOptions, Task<T>> call,
@@ -273,7 +278,7 @@ internal sealed partial class EtcdConnection : IDisposable
         }
     }
 
-    /// <summary>Of several calls that fail together, one goes on: false for the others.</summary>
+    /// <summary>Switches to another server. Returns false if a concurrent call has already switched.</summary>
     private async Task<bool> SwitchServerAsync(ServerSelection selection, int server)
     {
         var switched =
@@ -285,7 +290,10 @@ internal sealed partial class EtcdConnection : IDisposable
     private ServerSelection CreateServerSelection(int server) =>
         new(server, _channels[server].CreateCallInvoker(), new CancellationTokenSource());
 
-    /// <summary>A token gets old, too, when somebody changes users or roles.</summary>
+    /// <summary>
+    /// Returns whether a retry may succeed. This includes authentication errors, because a token becomes invalid when
+    /// it expires or when etcd's users or roles change.
+    /// </summary>
     private static bool IsTransient(RpcException failure) =>
         failure.StatusCode
             is StatusCode.Unavailable
@@ -297,7 +305,9 @@ internal sealed partial class EtcdConnection : IDisposable
                 or StatusCode.Unauthenticated
         || failure.Status.Detail is "etcdserver: revision of auth store is old" or "etcdserver: too many requests";
 
-    /// <summary>What each call says: who makes it, and that a server without a leader is to end it.</summary>
+    /// <summary>
+    /// Creates the headers for all calls. They carry the token, and make a server without a leader fail the call.
+    /// </summary>
     private async Task<Metadata> AuthenticateAndCreateHeadersAsync(ServerSelection selection)
     {
         var headers = new Metadata { { "hasleader", "true" } };
@@ -353,10 +363,10 @@ internal sealed partial class EtcdConnection : IDisposable
         };
     }
 
-    [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "{Name} answers again.")]
+    [LoggerMessage(EventId = 61, Level = LogLevel.Warning, Message = "Reconnected to {Name}.")]
     private partial void LogOutageEnded(string name);
 
-    /// <summary>The time for which one server is asked.</summary>
+    /// <summary>The server that receives all calls, with a token source that is canceled at the next switch.</summary>
     private sealed record ServerSelection(
         int ServerIndex,
         CallInvoker Invoker,

@@ -94,7 +94,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         switch (request)
         {
             case EtcdRequest.Propose:
-                SendNextBatch(); // On this thread, so that the put does not wait for another one to wake up.
+                SendNextBatch(); // Sending on this thread saves a thread wake-up.
                 break;
             case EtcdRequest.ConfirmReadBarrier when _pendingReadSignal.CurrentCount == 0:
                 _pendingReadSignal.Release();
@@ -105,7 +105,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// <summary>Sends the next batch, unless one is in flight or the linger policy waits for more commands.</summary>
     private void SendNextBatch()
     {
-        var now = SynchronizedEtcdSequencer.Now;
+        var now = StepClock.Now;
         var (batch, lingerUntil) = _sequencer.Query(log => (log.DequeueBatchToPut(now), log.LingerUntil));
         if (batch is var (name, value))
         {
@@ -328,7 +328,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     {
         foreach (var chunk in batches.Chunk(MaxBatchesPerAppend))
         {
-            _sequencer.Update(log => log.AppendBatches(chunk, SynchronizedEtcdSequencer.Now));
+            _sequencer.Update(log => log.AppendBatches(chunk, StepClock.Now));
             while (_sequencer.Query(log => log.IsMemberLagging))
             {
                 _stopSource.Token.ThrowIfCancellationRequested();
@@ -376,7 +376,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
 
         // If the background work has completed by now, the following read reflects all of its writes.
         var isBackgroundIdle = _serveSnapshotsAndTrimTask.IsCompleted;
-        var requestedAt = SynchronizedEtcdSequencer.Now;
+        var requestedAt = StepClock.Now;
         var result = await _keyStore.ReadAsync(
             "age",
             "clock",
@@ -390,7 +390,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
         _enrollment.ThrowIfDataLossReported(result);
         var clock = result["clock"] ?? throw await _enrollment.PublishEtcdRollbackAsync();
         _sequencer.Update(log =>
-            log.ClusterClock.RecordObservedClusterTime(clock.ValueAsNumber, requestedAt, SynchronizedEtcdSequencer.Now)
+            log.ClusterClock.RecordObservedClusterTime(clock.ValueAsNumber, requestedAt, StepClock.Now)
         );
         SendNextBatch();
         _presence.PostPeerStatusToMember(result);
@@ -416,7 +416,7 @@ internal sealed class EtcdDriver : ILogBackendDriver
     /// <summary>Writes the current cluster time to etcd.</summary>
     private async Task AdvanceClusterTimeAsync(EtcdKeyValue clock)
     {
-        var now = SynchronizedEtcdSequencer.Now;
+        var now = StepClock.Now;
         if (
             _sequencer.Query(log => log.ClusterClock.EstimateClusterTimeMs(now)) is { } clusterTimeMs
             && await _keyStore.WriteIfAsync(
@@ -442,8 +442,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
         {
             _health.Set(
                 EtcdProblem.NoSpace,
-                $"etcd holds more than the {_options.MaxDatabaseBytes >> 20} MiB up to which Ordo writes "
-                    + "(etcd:maxBytes). Have etcd compact its history: --auto-compaction-retention=5m."
+                $"The etcd database exceeds the limit of {_options.MaxDatabaseBytes >> 20} MiB (etcd:maxBytes). "
+                    + "Enable compaction in etcd with --auto-compaction-retention=5m."
             );
         }
         else
@@ -528,7 +528,8 @@ internal sealed class EtcdDriver : ILogBackendDriver
             var detail when detail.Contains("large", StringComparison.Ordinal) => $"etcd rejected a request: {detail}. "
                 + "Allow requests of 1.5 MiB, which is its default (--max-request-bytes).",
             var detail when rpcError.StatusCode == StatusCode.Unimplemented =>
-                $"The server is not {_connection.DisplayName}: {detail.TrimEnd('.')}. "
+                $"Expected {_connection.DisplayName}, but the server does not offer the etcd API: "
+                    + $"{detail.TrimEnd('.')}. "
                     + "Use the client ports of etcd (etcd:servers).",
             var detail => $"etcd rejected a request: {detail}. If it requires a user, configure one "
                 + $"that may read and write below '{_keyStore.KeyPrefix}' (etcd:user).",

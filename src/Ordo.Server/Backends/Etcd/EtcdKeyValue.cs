@@ -8,8 +8,8 @@ using Ordo.Replication.Wire;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>A key as etcd holds it, with the revisions of its first put and of its newest one.</summary>
-/// <remarks>Whoever asks for a value of another kind than it has gets <see cref="CreateInvalidValueException"/> thrown.</remarks>
+/// <summary>An etcd key and its value, with the revisions of its first and its latest put.</summary>
+/// <remarks>The typed accessors throw a <see cref="MemberInvariantException"/> if the value is malformed.</remarks>
 internal sealed record EtcdKeyValue(
     string RelativeKey,
     long CreateRevision,
@@ -62,7 +62,7 @@ internal sealed record EtcdKeyValue(
         return writer.WrittenMemory;
     }
 
-    /// <summary>A message as the value of a key.</summary>
+    /// <summary>Encodes a peer message as the value of a key.</summary>
     public static ReadOnlyMemory<byte> EncodeMessage(PeerMessage message)
     {
         var writer = new ByteWriter();
@@ -76,7 +76,8 @@ internal sealed record EtcdKeyValue(
 
     public MemberInvariantException CreateInvalidValueException() =>
         new(
-            $"The key '{RelativeKey}' below the prefix in etcd was not written by this version of Ordo. Give the cluster a prefix below which nobody else writes (etcd:prefix), or have the key removed."
+            $"The etcd key '{RelativeKey}' below the cluster's prefix was not written by this version of Ordo. "
+                + "Delete the key, or use a prefix that no other application writes to (etcd:prefix)."
         );
 
     private byte[] ReadFramePayload()
@@ -88,10 +89,10 @@ internal sealed record EtcdKeyValue(
     }
 }
 
-/// <summary>Some keys as they were at one revision.</summary>
+/// <summary>The keys that a read returned, all at the same revision.</summary>
 internal sealed record EtcdReadResult(long Revision, List<EtcdKeyValue> KeyValues)
 {
-    /// <summary>The create revision before which the log is gone.</summary>
+    /// <summary>The start of the log. Batches with a lower create revision may have been trimmed.</summary>
     public long LogStartRevision => this["floor"]?.ValueAsNumber ?? 0;
 
     public EtcdKeyValue? this[string name] => KeyValues.Find(key => key.RelativeKey == name);

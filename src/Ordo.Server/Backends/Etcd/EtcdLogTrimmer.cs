@@ -2,12 +2,12 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>Takes out of the log what the snapshots of all members cover.</summary>
+/// <summary>Deletes the batches from etcd that the snapshots of all members cover.</summary>
 internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext context)
 {
     private long _trimmedUpToRevision = EtcdSequencer.RestoredStateRevision;
 
-    /// <summary>Tells up to which revision this member's snapshot goes.</summary>
+    /// <summary>Publishes the revision at which this member's snapshot ends.</summary>
     public Task PublishSnapshotRevisionAsync(EtcdReadResult result, long snapshotRevision) =>
         result[$"covered/{context.LocalHandshake.From}"] is { } published && published.ValueAsNumber < snapshotRevision
             ? keys.WriteIfAsync(
@@ -22,7 +22,8 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
             result[$"covered/{entry.Id}"]?.ValueAsNumber ?? 0
         );
 
-        // The floor rises before anything is gone, and whoever has slept does not set it back.
+        // Raise the floor before deleting, so that a reader detects the missing batches. The condition prevents a
+        // member that was paused from lowering the floor.
         if (
             floor <= _trimmedUpToRevision
             || (
@@ -41,7 +42,8 @@ internal sealed class EtcdLogTrimmer(PrefixedEtcdStore keys, LogBackendContext c
         {
             for (var from = page.FindIndex(IsTrimmable); from >= 0; )
             {
-                // Old keys in a row go at once, unless a late put has come between them: then with the next floor.
+                // Delete consecutive old keys as one range. If a late put has landed in that range, the condition
+                // fails, and the keys are deleted when the floor rises again.
                 var count = page.Skip(from).TakeWhile(IsTrimmable).Count();
                 var range = new EtcdKeyRange(
                     page[from].RelativeKey,

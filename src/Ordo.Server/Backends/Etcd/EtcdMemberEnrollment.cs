@@ -10,11 +10,14 @@ using Ordo.Storage;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Makes sure that a member's directory and the keys below a prefix are of one cluster, and of one history.
+/// Verifies that a member's data directory and the keys below a prefix belong to the same cluster and history.
 /// </summary>
 internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendContext context)
 {
-    private const string LastBatchMarkerFileName = "etcd"; // The newest batch that the member had, which may be newer than its snapshot.
+    /// <summary>
+    /// The file that names the last batch that the member received. It may be newer than the snapshot.
+    /// </summary>
+    private const string LastBatchMarkerFileName = "etcd";
 
     /// <summary>The key that holds <see cref="FormatVersion"/>. It is written when a cluster is bootstrapped.</summary>
     private const string FormatKey = "format";
@@ -37,8 +40,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
     /// <summary>
     /// Enrolls the member. Returns null on success, or the reason why the member has to wait for a cluster.
     /// </summary>
-    /// <param name="revision">Where its snapshot ends.</param>
-    /// <exception cref="MemberInvariantException">It does not belong here.</exception>
+    /// <param name="revision">The revision at which the member's snapshot ends.</param>
+    /// <exception cref="MemberInvariantException">The data directory does not match the keys in etcd.</exception>
     public async Task<string?> TryEnrollAsync(long revision, bool bootstrap)
     {
         var lastBatch = AtomicFile.TryLoad(context.Disk, LastBatchMarkerFileName);
@@ -49,7 +52,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             if (lastBatch is not null)
             {
                 throw new MemberInvariantException(
-                    $"Nothing below '{keys.KeyPrefix}' in etcd knows this member, which has run before: this is another etcd, or another prefix (etcd:prefix)."
+                    $"This member has run before, but it is not enrolled below '{keys.KeyPrefix}' in etcd. "
+                        + "Check that etcd:servers and etcd:prefix have not changed."
                 );
             }
 
@@ -61,8 +65,8 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             {
                 if (!bootstrap)
                 {
-                    return $"Below '{keys.KeyPrefix}' in etcd there is no cluster, and this member waits for one. See "
-                        + "whether etcd:prefix is right; to begin a new cluster, start a member once with --bootstrap.";
+                    return $"There is no cluster below '{keys.KeyPrefix}' in etcd, so this member is waiting. "
+                        + "Check etcd:prefix. To create a new cluster, start one member with --bootstrap.";
                 }
 
                 if (await EtcdPeerProbe.FindObstacleToBootstrapAsync(context) is { } reason)
@@ -79,7 +83,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
             EnsureSameCluster(others, isRestored);
 
-            // A new cluster's age begins at the wall clock of whoever comes first, so that people can read times.
+            // The cluster time of a new cluster starts at the first member's wall clock, so it resembles a date.
             RequestOp[] bootstrapOps =
                 others.Count > 0
                     ? []
@@ -103,14 +107,18 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (result[DirectoryIdKey]!.ValueAsText != DirectoryId)
         {
             throw new MemberInvariantException(
-                $"Below '{keys.KeyPrefix}' in etcd another directory is member {_ownHandshake.From}. Give each cluster a prefix of its own (etcd:prefix). If the directory of this member was lost, give the new one a number that no member had."
+                $"Member {_ownHandshake.From} is enrolled below '{keys.KeyPrefix}' in etcd with a different data "
+                    + "directory. Give each cluster a prefix of its own (etcd:prefix). "
+                    + "If the original directory is lost, use a member ID that has never been used."
             );
         }
 
         if (result[IncarnationKey]?.ValueAsNumber > _incarnation)
         {
             throw new MemberInvariantException(
-                $"This is an older copy of the directory of member {_ownHandshake.From}, which has been started since. Put the newest one back; if it is lost, give a new one a number that no member had."
+                $"This is an older copy of the directory of member {_ownHandshake.From}, because etcd has recorded a "
+                    + "later start. Restore the newest directory. "
+                    + "If it is lost, use an empty directory and a member ID that has never been used."
             );
         }
 
@@ -123,8 +131,10 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         return null;
     }
 
-    /// <summary>Why the member stops when etcd was set back before it has started; else null.</summary>
-    /// <remarks>What it had beyond its snapshot must be there, unless the log was cut behind it.</remarks>
+    /// <summary>Returns an error if etcd was rolled back before the member started, or null otherwise.</summary>
+    /// <remarks>
+    /// If the last recorded batch is newer than the snapshot, it must still be in etcd unless it was trimmed.
+    /// </remarks>
     public async Task<MemberInvariantException?> DetectEtcdDataLossAsync(long revision)
     {
         var lastBatch = Encoding.UTF8.GetString(AtomicFile.TryLoad(context.Disk, LastBatchMarkerFileName)!).Split(' ');
@@ -144,7 +154,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
     }
 
     /// <summary>
-    /// Notes the newest batch that the member has, so that an etcd that was set back is known after a restart, too.
+    /// Saves the key and revision of the last batch, so that a rollback of etcd is detected even after a restart.
     /// </summary>
     public void SaveLastBatchMarker(EtcdKeyValue? batch)
     {
@@ -166,7 +176,7 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
             }
             catch (DiskFullException)
             {
-                // The member refuses commands until there is room, and then this is noted.
+                // The member rejects commands while its disk is full. The maintenance loop retries this write.
             }
         }
     }
@@ -175,8 +185,9 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         batch?.CreateRevision > Volatile.Read(ref _savedLastBatchRevision);
 
     /// <summary>
-    /// Tells members that had less, and so cannot notice it, that etcd was set back. Gives why this one stops.
+    /// Records a rollback in etcd, because members that had received fewer batches cannot detect it themselves.
     /// </summary>
+    /// <returns>The error with which this member must stop.</returns>
     public async Task<MemberInvariantException> PublishEtcdRollbackAsync()
     {
         try
@@ -191,13 +202,13 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         }
         catch (RpcException failure) when (EtcdConnection.IsNoSpaceError(failure))
         {
-            // Nor does it take the commands of the others.
+            // A full etcd also rejects the commands of the other members.
         }
 
         return CreateDataLossException("this member");
     }
 
-    /// <exception cref="MemberInvariantException">Some member has found that etcd was set back.</exception>
+    /// <exception cref="MemberInvariantException">A member has reported that etcd was rolled back.</exception>
     public void ThrowIfDataLossReported(EtcdReadResult result)
     {
         if (FindReportedDataLoss(result) is { } error)
@@ -214,9 +225,9 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         if (version != FormatVersion && result.GetKeyValuesWithPrefix("members/").Any())
         {
             throw new MemberInvariantException(
-                $"The keys below '{keys.KeyPrefix}' in etcd have format {version}, which another version of Ordo wrote. "
-                    + $"This version reads only format {FormatVersion} and has changed nothing. Run that version on this "
-                    + "prefix, or use another prefix (etcd:prefix)."
+                $"The keys below '{keys.KeyPrefix}' in etcd have format {version}, which another version of Ordo "
+                    + $"wrote. This version reads only format {FormatVersion} and has changed nothing. "
+                    + "Run that version on this prefix, or use another prefix (etcd:prefix)."
             );
         }
 
@@ -228,18 +239,21 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
 
     private MemberInvariantException CreateDataLossException(string memberName) =>
         new(
-            $"etcd does not hold the newest commands of {memberName} any more: it was set back to an older snapshot, or somebody removed keys below '{keys.KeyPrefix}'. This member has saved what it had, or what is left in etcd. How to go on with that: 'On an etcd' in docs/OPERATIONS.md."
+            $"etcd has lost commands that {memberName} had received. Either it was restored from an older snapshot, "
+                + $"or keys below '{keys.KeyPrefix}' were deleted. This member has saved the state that it could "
+                + "recover. To rebuild the cluster from it, see 'On an etcd' in docs/OPERATIONS.md."
         );
 
     /// <summary>
-    /// Whoever comes for the first time must know the name of the cluster, and look for the others where they are.
+    /// Checks that a new member is configured with the cluster name and the addresses of the enrolled members.
     /// </summary>
     private void EnsureSameCluster(List<Handshake> others, bool isRestored)
     {
         if (isRestored && others.Count > 0)
         {
             throw new MemberInvariantException(
-                $"Below '{keys.KeyPrefix}' in etcd there is a cluster already. Give the restored one a new prefix (etcd:prefix)."
+                $"A cluster already exists below '{keys.KeyPrefix}' in etcd. "
+                    + "Give the restored cluster a new prefix (etcd:prefix)."
             );
         }
 
@@ -248,18 +262,25 @@ internal sealed class EtcdMemberEnrollment(PrefixedEtcdStore keys, LogBackendCon
         )
         {
             throw new MemberInvariantException(
-                $"Below '{keys.KeyPrefix}' in etcd there is a cluster of another name. Give each cluster a prefix of its own (etcd:prefix), and all its members the same cluster:name."
+                $"The cluster below '{keys.KeyPrefix}' in etcd has a different name. "
+                    + "Give each cluster a prefix of its own (etcd:prefix), "
+                    + "and use the same cluster:name on all of its members."
             );
         }
 
-        var listed = others.FindAll(other => FindPeerAddress(other) is not null); // Some may have been taken out of the list.
+        // Some enrolled members may since have been removed from the member list.
+        var listed = others.FindAll(other => FindPeerAddress(other) is not null);
         if (
             (listed.Count > 0 ? listed : others).Find(other => FindPeerAddress(other) != other.PeerAddress) is
             { } mismatched
         )
         {
             throw new MemberInvariantException(
-                $"Below '{keys.KeyPrefix}' in etcd member {mismatched.From} is at {mismatched.PeerAddress}, and the list of members here says {FindPeerAddress(mismatched) ?? "that there is none"}. Give each cluster a prefix of its own (etcd:prefix), and all its members the same list."
+                $"Member {mismatched.From} is enrolled below '{keys.KeyPrefix}' in etcd with the address "
+                    + $"{mismatched.PeerAddress}, but the local member list has "
+                    + $"{FindPeerAddress(mismatched) ?? "no such member"}. "
+                    + "Give each cluster a prefix of its own (etcd:prefix), "
+                    + "and use the same member list on all of its members."
             );
         }
 

@@ -5,8 +5,12 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Backends.Etcd;
 
-/// <summary>What members know of each other through etcd: who runs, how far each is, and who makes the age.</summary>
-/// <remarks>Each has a lease, with which its keys go when it has ended.</remarks>
+/// <summary>
+/// Exchanges the status of the members through etcd, and elects the member that advances the cluster time.
+/// </summary>
+/// <remarks>
+/// A member attaches its status and its claim to the clock to a lease, so etcd deletes them after it stops.
+/// </remarks>
 internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore keys, LogBackendContext context)
 {
     private const int LeaseTtlSeconds = 5;
@@ -15,7 +19,7 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
     private readonly Dictionary<string, long> _seenHandshakeRevisionByKey = [];
     private long _leaseId;
 
-    /// <summary>Gives the member what the others say, as if it were connected to them.</summary>
+    /// <summary>Passes the handshakes and statuses of the peers to the member, as peer connections would.</summary>
     public void PostPeerStatusToMember(EtcdReadResult result)
     {
         foreach (
@@ -43,9 +47,8 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
         }
     }
 
-    /// <summary>
-    /// Shows that the member runs, and gives whether it makes the age. Two that do so for a moment do no harm.
-    /// </summary>
+    /// <summary>Renews the lease, publishes the member's status, and claims the clock if it has no owner.</summary>
+    /// <returns>Whether this member advances the cluster time. It is safe if two members briefly do so.</returns>
     public async Task<bool> PublishStatusAndTryClaimClockAsync(EtcdReadResult result, MemberStatus? status)
     {
         try
@@ -86,7 +89,7 @@ internal sealed class EtcdMemberPresence(EtcdConnection etcd, PrefixedEtcdStore 
         }
         catch (RpcException failure) when (failure.StatusCode == StatusCode.NotFound)
         {
-            return false; // The lease has ended before it was used.
+            return false; // The lease expired before it was used.
         }
     }
 }

@@ -6,7 +6,8 @@ using Ordo.Storage;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// Whoever comes when the log is cut gets the snapshot of another member, through etcd, which both reach for certain.
+/// Transfers a snapshot to a member that needs trimmed entries. The transfer goes through etcd, because the members
+/// have no connections to each other.
 /// </summary>
 internal sealed class EtcdSnapshotTransfer(
     PrefixedEtcdStore keys,
@@ -19,7 +20,8 @@ internal sealed class EtcdSnapshotTransfer(
     private string SnapshotRequestKey => $"wanted/{_selfId}";
 
     /// <summary>
-    /// Tells where the snapshot ends with which the member begins, whatever was told before: it needs no other one.
+    /// Publishes the revision of the member's snapshot, even if it is lower than the published one. Also deletes the
+    /// member's snapshot request and the parts that were uploaded for it.
     /// </summary>
     public Task PublishRevisionAndClearRequestAsync() =>
         keys.WriteAsync(
@@ -28,7 +30,7 @@ internal sealed class EtcdSnapshotTransfer(
             keys.CreateDeleteOp($"snapshot/{_selfId}/")
         );
 
-    /// <summary>Asks for a snapshot, and gives it to the member.</summary>
+    /// <summary>Requests a snapshot from the other members, and retries until one is installed.</summary>
     public async Task RequestAndInstallSnapshotAsync(CancellationToken stop)
     {
         await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, ""));
@@ -43,15 +45,15 @@ internal sealed class EtcdSnapshotTransfer(
         await PublishRevisionAndClearRequestAsync();
     }
 
-    /// <summary>Lays the newest snapshot out for each member that asks.</summary>
-    /// <param name="freeBytes">How many bytes etcd may take.</param>
+    /// <summary>Uploads the newest snapshot for each member that has requested one.</summary>
+    /// <param name="freeBytes">How many more bytes Ordo may write to etcd.</param>
     public async Task ServeRequestsAsync(EtcdReadResult result, long freeBytes)
     {
         foreach (var request in result.GetKeyValuesWithPrefix("wanted/").Where(request => request.Value.IsEmpty))
         {
             if (sequencer.Query(log => log.SnapshotRevision) < result.LogStartRevision)
             {
-                context.PostInput(new SnapshotDueInput()); // It is lent the next time.
+                context.PostInput(new SnapshotDueInput()); // A later call uploads the new snapshot.
                 return;
             }
 
@@ -61,19 +63,24 @@ internal sealed class EtcdSnapshotTransfer(
             }
             catch (CorruptFileException corruption)
             {
-                context.PostInput(new DiskCorruptionFoundInput(corruption.MessageWithoutAdvice)); // It is written anew, and lent the next time.
+                // The member writes a new snapshot, which a later call uploads.
+                context.PostInput(new DiskCorruptionFoundInput(corruption.MessageWithoutAdvice));
             }
         }
     }
 
-    /// <summary>False when the member has not taken all of it: a disk without room forgets what it has.</summary>
+    /// <summary>
+    /// Downloads and installs a snapshot. Returns false if a part is missing or was not written in time, for example
+    /// because the disk is full. The transfer must then start again.
+    /// </summary>
     private async Task<bool> TryDownloadAndInstallAsync(string sender)
     {
         for (var offset = 0L; offset < long.MaxValue; )
         {
             if ((await keys.ReadAsync($"snapshot/{_selfId}/{sender}/{offset:x16}")).KeyValues is not [var stored])
             {
-                await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, "")); // A lender whose answer was lost has taken it back.
+                // A sender deletes its upload if the response to its final transaction is lost. Request a new one.
+                await keys.WriteAsync(keys.CreatePutOp(SnapshotRequestKey, ""));
                 return false;
             }
 
@@ -81,7 +88,8 @@ internal sealed class EtcdSnapshotTransfer(
             if (chunk.Bytes.IsEmpty)
             {
                 throw new MemberInvariantException(
-                    $"The state of this cluster takes {(chunk.TotalBytes + 1023) >> 10} KiB, and etcd has no room to pass it on. Raise etcd:maxBytes for all members while this one comes."
+                    $"etcd has too little free space to transfer a snapshot of {(chunk.TotalBytes + 1023) >> 10} KiB. "
+                        + "Raise etcd:maxBytes for all members until this member has caught up."
                 );
             }
 
@@ -122,7 +130,7 @@ internal sealed class EtcdSnapshotTransfer(
             )
         )
         {
-            await keys.WriteAsync(keys.CreateDeleteOp(chunkPrefix)); // Somebody else was quicker.
+            await keys.WriteAsync(keys.CreateDeleteOp(chunkPrefix)); // The request has already been served.
         }
     }
 }

@@ -4,21 +4,24 @@ using Google.Protobuf;
 namespace Ordo.Server.Backends.Etcd;
 
 /// <summary>
-/// The keys of one cluster, named without its prefix. Reads are linearizable, and each call goes on until etcd answers.
+/// Reads and writes the keys of one cluster, using names relative to its prefix. Reads are linearizable, and every call
+/// is retried until etcd responds.
 /// </summary>
 internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
 {
     private const int TargetPageBytes = 16 << 20;
-    private const int MinPageKeys = 16; // Keys, of 1 MiB at most.
+    private const int MinPageKeys = 16; // A value can be about 1 MiB.
     private const int MaxPageKeys = 4096;
-    private static readonly TimeSpan PageReadTimeout = TimeSpan.FromSeconds(30); // For each page etcd counts all keys behind it.
+
+    /// <summary>A page can be slow, because etcd counts all remaining keys of the range for each one.</summary>
+    private static readonly TimeSpan PageReadTimeout = TimeSpan.FromSeconds(30);
 
     public string KeyPrefix => prefix;
 
-    /// <summary>Reads keys, or all below those that end with a stroke, at one moment.</summary>
+    /// <summary>Reads keys at a single revision. A name that ends with a slash selects all keys below it.</summary>
     public Task<EtcdReadResult> ReadAsync(params IEnumerable<string> names) => ReadAsync(keysOnlyRanges: [], names);
 
-    /// <summary>The same, and the keys of some ranges without their values.</summary>
+    /// <summary>Reads named keys with their values, and ranges without values, at a single revision.</summary>
     public async Task<EtcdReadResult> ReadAsync(List<EtcdKeyRange> keysOnlyRanges, params IEnumerable<string> names)
     {
         var request = new TxnRequest
@@ -36,9 +39,12 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
         );
     }
 
-    /// <summary>The log as it was at a revision (0: as it is), page by page in the order of its keys.</summary>
-    /// <remarks>Asked to sort or to choose by create revision, etcd would load the whole log for each page. It loads
-    /// values also when only keys are asked for, and their size says how long the next page may be.</remarks>
+    /// <summary>Reads the log in pages, in key order. Revision 0 selects the current revision.</summary>
+    /// <remarks>
+    /// The caller sorts and filters by create revision, because etcd would load the whole log for each page to do so.
+    /// etcd loads the values even for a keys-only request, so they are always fetched, and their size determines the
+    /// length of the next page.
+    /// </remarks>
     public async IAsyncEnumerable<List<EtcdKeyValue>> ReadLogPagesAsync(long revision)
     {
         var log = EtcdKeyRange.ForKeyOrPrefix(EtcdBatchId.LogKeyPrefix);
@@ -70,7 +76,7 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
         }
     }
 
-    /// <summary>Asks for what is put into the log from a revision on.</summary>
+    /// <summary>Creates a request that watches puts to the log, starting at a revision.</summary>
     public WatchRequest CreateLogWatchRequest(long revision) =>
         new()
         {
@@ -83,9 +89,9 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
             },
         };
 
-    /// <summary>Writes a batch, which is harmless to do again (<see cref="EtcdBatchId"/>).</summary>
+    /// <summary>Writes a batch. The write is idempotent, as <see cref="EtcdBatchId"/> explains.</summary>
     /// <remarks>
-    /// It does not ask whether the key exists: each server of etcd would copy its write buffer to answer that.
+    /// The put is unconditional, because every etcd server would copy its write buffer to evaluate a condition.
     /// </remarks>
     public Task PutAsync(string name, ReadOnlyMemory<byte> value) =>
         etcd.CallWithRetryAsync(
@@ -95,9 +101,10 @@ internal sealed class PrefixedEtcdStore(EtcdConnection etcd, string prefix)
     public Task WriteAsync(params IEnumerable<RequestOp> changes) =>
         CommitTransactionAsync(new TxnRequest { Success = { changes } });
 
-    /// <summary>
-    /// False when the condition does not hold, which may be because a try whose answer was lost has written.
-    /// </summary>
+    /// <summary>Applies changes if a condition holds, and returns whether it held.</summary>
+    /// <remarks>
+    /// False does not prove that nothing was written. An earlier attempt may have succeeded and lost its response.
+    /// </remarks>
     public Task<bool> WriteIfAsync(Compare condition, params IEnumerable<RequestOp> changes) =>
         CommitTransactionAsync(new TxnRequest { Compare = { condition }, Success = { changes } });
 

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using Ordo.Primitives;
 using Ordo.Replication;
 
 namespace Ordo.Server.Backends.Etcd;
@@ -16,8 +14,6 @@ internal sealed class SynchronizedEtcdSequencer(EtcdSequencer sequencer, Action<
         TaskCreationOptions.RunContinuationsAsynchronously
     );
     private (Func<EtcdSequencer, bool> Condition, TaskCompletionSource ConditionMetSignal)? _conditionWaiter;
-
-    public static Instant Now => new((long)Stopwatch.GetElapsedTime(0).TotalMicroseconds);
 
     public T Query<T>(Func<EtcdSequencer, T> query)
     {

@@ -5,7 +5,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Server.Http;
 
-/// <summary>A parameter of a route that holds the request's place in a client session, if it has one.</summary>
+/// <summary>A parameter of a route that holds the client session and request number, if the request has them.</summary>
 internal sealed class SessionHeaders(SessionRequest? request)
 {
     public const string SessionId = "Ordo-Session";

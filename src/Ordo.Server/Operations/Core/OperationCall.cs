@@ -20,15 +20,9 @@ internal sealed record OperationHost(
     CancellationToken Stopping
 );
 
-/// <summary>Identifies a client connection. All calls on the same connection share one instance.</summary>
-internal sealed class ClientConnection(string id)
-{
-    public string Id => id;
-}
-
 /// <summary>One call of an operation, independent of its transport.</summary>
 /// <remarks>The front end disposes the call after it has sent the reply, which releases the reply's memory.</remarks>
-internal sealed class OperationCall(OperationHost host, Caller caller, ClientConnection connection) : IDisposable
+internal sealed class OperationCall(OperationHost host, Caller caller) : IDisposable
 {
     private IDisposable? _memoryReservation;
 
@@ -37,8 +31,6 @@ internal sealed class OperationCall(OperationHost host, Caller caller, ClientCon
     public MemberHost Member => host.Member;
 
     public Caller Caller => caller;
-
-    public ClientConnection Connection => connection;
 
     /// <summary>The client's deadline in UTC, or <see cref="DateTime.MaxValue"/> if it has none.</summary>
     public DateTime Deadline { get; init; } = DateTime.MaxValue;

@@ -26,7 +26,7 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     /// <summary>Creates the command. It runs before validation, so it must accept any request.</summary>
     public required Func<TRequest, Command> ToCommand { get; init; }
 
-    /// <summary>Returns the request's place in a client session, if it has one.</summary>
+    /// <summary>Returns the client session and request number, if the request has them.</summary>
     public required Func<TRequest, SessionRequest?> Session { get; init; }
 
     /// <summary>Creates the reply from a successful result. By default, the reply is empty.</summary>

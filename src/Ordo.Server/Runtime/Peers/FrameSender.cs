@@ -4,15 +4,18 @@ using Ordo.Replication.Wire;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Sends messages over one connection: what gathers while a send is under way goes with the next one.
+/// Sends messages over one connection. Messages that are queued during a write are batched into the next write.
 /// </summary>
 /// <remarks>
-/// A send that the socket has room for is over when <see cref="Flush"/> returns, without another thread.
+/// If the socket buffer has enough space, the write completes synchronously within <see cref="Flush"/>.
 /// </remarks>
 internal sealed class FrameSender(Stream stream, MemberMetrics metrics, CancellationTokenSource connectionClosed)
 {
-    private const int MaxPendingBytes = 32 * 1024 * 1024; // What the order keeps under way to a follower. More is dropped.
-    private const int MaxRetainedBufferBytes = 4 * 1024 * 1024; // Pieces of a snapshot fit. A larger buffer is not kept for the next messages.
+    /// <summary>Covers the data that Raft keeps in flight to one follower. Further messages are dropped.</summary>
+    private const int MaxPendingBytes = 32 * 1024 * 1024;
+
+    /// <summary>The largest buffer that is reused. It is large enough for the parts of a snapshot.</summary>
+    private const int MaxRetainedBufferBytes = 4 * 1024 * 1024;
 
     private readonly Lock _lock = new();
     private ByteWriter _pendingBuffer = new(64 * 1024);
@@ -22,7 +25,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     private bool _isSending;
     private bool _isClosed;
 
-    /// <summary>Why the connection can take no more, when it was a send that failed.</summary>
+    /// <summary>The error of the write that ended the connection, or null if no write has failed.</summary>
     public Exception? SendError { get; private set; }
 
     public void Enqueue(PeerMessage message)
@@ -37,7 +40,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
         }
     }
 
-    /// <summary>Sends what was added, unless a send is under way that will.</summary>
+    /// <summary>Starts to send the queued messages. If a write is in progress, they follow it automatically.</summary>
     public void Flush()
     {
         lock (_lock)
@@ -53,7 +56,8 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
     }
 
     /// <summary>
-    /// Takes no more, and waits until no send is under way. The token is cancelled before, or the send might not end.
+    /// Stops accepting messages and waits for the current write. Cancel the connection's token first, because the write
+    /// might otherwise never complete.
     /// </summary>
     public Task CloseAsync()
     {
@@ -77,7 +81,7 @@ internal sealed class FrameSender(Stream stream, MemberMetrics metrics, Cancella
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
             SendError = failure;
-            await connectionClosed.CancelAsync(); // Nothing is sent any more: this object goes with its connection.
+            await connectionClosed.CancelAsync(); // The next connection gets a new sender.
         }
     }
 

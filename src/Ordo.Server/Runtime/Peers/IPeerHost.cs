@@ -3,23 +3,24 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>What peer connections need of the member they belong to.</summary>
+/// <summary>The interface through which peer connections use their member.</summary>
 internal interface IPeerHost
 {
     MemberMetrics Metrics { get; }
 
-    /// <summary>Whether the member belongs to a formed cluster, so that its peers are to be there.</summary>
+    /// <summary>Whether the member belongs to a cluster, and therefore expects its peers to be reachable.</summary>
     bool IsBootstrapped { get; }
 
-    /// <summary>With what members speak TLS to each other; null when this one does not.</summary>
+    /// <summary>The certificates for peer TLS, or null if it is not configured.</summary>
     MemberCertificates? Certificates { get; }
 
-    /// <summary>Whether the cluster has ordered that its members speak nothing else.</summary>
+    /// <summary>Whether peer connections without TLS are forbidden.</summary>
     bool RequiresTls { get; }
 
     Handshake CreateOutgoingHandshake(MemberId peer);
 
-    /// <summary>Judges a peer's greeting: the reason to close, or null. It sees to the line that says so.</summary>
+    /// <summary>Validates a peer's handshake and logs a rejection.</summary>
+    /// <returns>The reason to close the connection, or null to accept it.</returns>
     string? HandleHandshake(Handshake handshake);
 
     /// <summary>Reports a connection attempt that ended without a handshake.</summary>
@@ -27,12 +28,12 @@ internal interface IPeerHost
     /// <param name="isReachable">Whether the TCP connection was accepted, whatever happened afterwards.</param>
     void OnDialFailed(MemberId peer, bool isReachable);
 
-    /// <summary>The connection dialed to a peer is open.</summary>
+    /// <summary>Reports that the outbound connection to a peer is open.</summary>
     void OnOutboundConnectionOpened(MemberId peer);
 
-    /// <summary>The connection that a peer dialed is closed.</summary>
+    /// <summary>Reports that the inbound connection from a peer has closed.</summary>
     void OnInboundConnectionClosed(MemberId peer);
 
-    /// <summary>Takes a message; waits while the member is behind.</summary>
+    /// <summary>Passes a message to the member, and waits while its inbox is full.</summary>
     ValueTask HandleMessageAsync(MemberId from, PeerMessage message);
 }

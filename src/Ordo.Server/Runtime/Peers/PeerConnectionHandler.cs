@@ -6,11 +6,9 @@ using Ordo.Replication.Wire;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>
-/// The peer port: takes connections that other members dialed, and only reads from them after the greeting.
-/// </summary>
+/// <summary>Serves inbound connections on the peer port. After the handshake, it only reads from them.</summary>
 /// <remarks>
-/// Of each peer the newest connection counts: nobody may have told this side that the one before ended.
+/// A new connection replaces the previous one from the same peer, which may have broken without notice.
 /// </remarks>
 internal sealed partial class PeerConnectionHandler(
     IPeerHost host,
@@ -19,12 +17,14 @@ internal sealed partial class PeerConnectionHandler(
 ) : ConnectionHandler
 {
     private static readonly TimeSpan HandshakeTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10); // Many times the interval at which members tell their status.
+
+    /// <summary>Much longer than the interval at which members send their status.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<MemberId, ConnectionContext> _connections = [];
     private readonly LogThrottle _rejectionLogThrottle = new(time);
-    private IReadOnlyCollection<MemberId>? _allowedMembers; // Who may be connected; null for all.
+    private IReadOnlyCollection<MemberId>? _allowedMembers; // Null allows every member.
 
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
@@ -34,7 +34,7 @@ internal sealed partial class PeerConnectionHandler(
         }
 
         ReplaceConnection(peer, connection)
-            ?.Abort(new ConnectionAbortedException("The peer has connected anew, or was removed."));
+            ?.Abort(new ConnectionAbortedException("The peer has reconnected or was removed."));
         try
         {
             await RunReceiveLoopAsync(peer, connection);
@@ -51,7 +51,8 @@ internal sealed partial class PeerConnectionHandler(
     }
 
     /// <summary>
-    /// Ends the connections of those who do not belong to the cluster any more, or speak no TLS where that is needed.
+    /// Allows connections only from the given members and closes all others. If TLS is required, it also closes
+    /// plaintext connections.
     /// </summary>
     public void RestrictConnectionsToMembers(IReadOnlyCollection<MemberId> members, bool requiresTls)
     {
@@ -71,7 +72,7 @@ internal sealed partial class PeerConnectionHandler(
         }
 
         toClose.ForEach(connection =>
-            connection.Abort(new ConnectionAbortedException("The peer is no member any more, or speaks no TLS."))
+            connection.Abort(new ConnectionAbortedException("The peer is no longer a member or does not use TLS."))
         );
     }
 
@@ -79,7 +80,7 @@ internal sealed partial class PeerConnectionHandler(
         failure is IOException or ConnectionResetException or ConnectionAbortedException or OperationCanceledException;
 
     /// <summary>
-    /// Makes a connection the newest of its peer; gives the one that is to end, as a rule the one before.
+    /// Registers a peer's connection. Returns the connection to close, which is usually the previous one.
     /// </summary>
     private ConnectionContext? ReplaceConnection(MemberId peer, ConnectionContext connection)
     {
@@ -87,7 +88,7 @@ internal sealed partial class PeerConnectionHandler(
         {
             if (_allowedMembers?.Contains(peer) == false)
             {
-                return connection; // It was removed since it has greeted.
+                return connection; // The peer was removed after its handshake.
             }
 
             _connections.Remove(peer, out var previous);
@@ -96,7 +97,7 @@ internal sealed partial class PeerConnectionHandler(
         }
     }
 
-    /// <summary>A connection has ended. Gives whether it was the newest of its peer.</summary>
+    /// <summary>Unregisters a closed connection. Returns false if it is not the peer's current connection.</summary>
     private bool RemoveConnectionIfCurrent(MemberId peer, ConnectionContext connection)
     {
         lock (_lock)
@@ -107,7 +108,7 @@ internal sealed partial class PeerConnectionHandler(
         }
     }
 
-    /// <summary>Exchanges greetings; null when the connection is of no use, which the other side was told.</summary>
+    /// <summary>Exchanges handshakes. Returns the peer's ID, or null if the handshake failed or was rejected.</summary>
     private async Task<MemberId?> AcceptHandshakeAsync(ConnectionContext connection)
     {
         using var timeout = new CancellationTokenSource(HandshakeTimeout, time);
@@ -117,14 +118,14 @@ internal sealed partial class PeerConnectionHandler(
             var firstFrame = await PeerLink.ReadFirstFrameAsync(connection.Transport.Input, linked.Token);
             if (firstFrame.State == FrameReadStatus.Incomplete)
             {
-                LogHandshakeFailed("It ended before its greeting was whole.");
+                LogHandshakeFailed("The connection closed before the handshake was complete.");
                 return null;
             }
 
             var isAuthenticated = connection.Features.Get<ITlsConnectionFeature>() is not null;
             var (handshake, rejection) =
                 host.RequiresTls && !isAuthenticated
-                    ? (null, "The members of this cluster speak TLS only: set tls:ca, tls:certificate and tls:key.")
+                    ? (null, "This cluster requires TLS between members. Set tls:ca, tls:certificate and tls:key.")
                     : HandshakeCodec.Read(firstFrame.Payload);
             var response = new ByteWriter();
             if (handshake is null)
@@ -135,7 +136,9 @@ internal sealed partial class PeerConnectionHandler(
             else
             {
                 rejection = host.HandleHandshake(handshake with { ArrivedOverMutualTls = isAuthenticated });
-                HandshakeCodec.Write(response, host.CreateOutgoingHandshake(handshake.From)); // Refused or not: members meet before their cluster is formed.
+
+                // Respond even to a rejected peer, because bootstrapping depends on the exchange of handshakes.
+                HandshakeCodec.Write(response, host.CreateOutgoingHandshake(handshake.From));
             }
 
             await connection.Transport.Output.WriteAsync(response.WrittenMemory, linked.Token);
@@ -143,12 +146,12 @@ internal sealed partial class PeerConnectionHandler(
         }
         catch (Exception failure) when (IsDisconnect(failure))
         {
-            LogHandshakeFailed(timeout.IsCancellationRequested ? "It did not greet in time." : failure.Message);
+            LogHandshakeFailed(timeout.IsCancellationRequested ? "The handshake timed out." : failure.Message);
             return null;
         }
     }
 
-    /// <summary>Whatever dials here again and again fills no log.</summary>
+    /// <summary>Logs a rejection, with throttling so that repeated attempts do not flood the log.</summary>
     private void ReportRejectedConnection(ConnectionContext connection, string reason)
     {
         lock (_lock)
@@ -174,7 +177,7 @@ internal sealed partial class PeerConnectionHandler(
         {
             idle.CancelAfter(IdleTimeout);
             var read = await input.ReadAsync(idle.Token);
-            idle.CancelAfter(Timeout.InfiniteTimeSpan); // While the member is behind, it is not the peer that is silent.
+            idle.CancelAfter(Timeout.InfiniteTimeSpan); // Waiting for a full inbox does not count as idle time.
             var received = read.Buffer;
             var state = FrameReadStatus.Incomplete;
             while ((state = PeerFrameCodec.TryRead(ref received, out var payload)) == FrameReadStatus.Complete)
@@ -190,7 +193,7 @@ internal sealed partial class PeerConnectionHandler(
 
             if (state == FrameReadStatus.Malformed)
             {
-                LogConnectionClosed(peer.Value, "It sent bytes that are no frame of the peer protocol.");
+                LogConnectionClosed(peer.Value, "The peer sent a malformed frame.");
                 return;
             }
 
@@ -205,21 +208,17 @@ internal sealed partial class PeerConnectionHandler(
     [LoggerMessage(
         EventId = 3,
         Level = LogLevel.Warning,
-        Message = "Refused a peer connection from {Remote}: {Reason}"
+        Message = "Rejected a peer connection from {Remote}: {Reason}"
     )]
     private partial void LogConnectionRejected(string? remote, string reason);
 
     [LoggerMessage(
         EventId = 4,
         Level = LogLevel.Information,
-        Message = "The connection of member {Peer} ended: {Reason}"
+        Message = "Closed the connection from member {Peer}: {Reason}"
     )]
     private partial void LogConnectionClosed(int peer, string reason);
 
-    [LoggerMessage(
-        EventId = 5,
-        Level = LogLevel.Debug,
-        Message = "A peer connection ended before it was of use: {Reason}"
-    )]
+    [LoggerMessage(EventId = 5, Level = LogLevel.Debug, Message = "Peer handshake failed: {Reason}")]
     private partial void LogHandshakeFailed(string reason);
 }

@@ -11,15 +11,19 @@ using Ordo.Replication.Wire;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The connection this member dials to one peer, and only sends on; it dials again when the connection ends.
+/// The outbound connection to one peer. It only sends after the handshake, and it reconnects automatically.
 /// </summary>
-/// <remarks>What is given without a connection is dropped: the order and the origins send again what matters.</remarks>
+/// <remarks>
+/// Messages are dropped while the link is disconnected. Raft and the proposal queue retransmit what is needed.
+/// </remarks>
 internal sealed partial class PeerLink : IAsyncDisposable
 {
     private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan UnreachableWarningDelay = TimeSpan.FromSeconds(5); // A peer out of reach is worth a line then: a restart takes less.
+
+    /// <summary>Longer than a typical restart of a peer, which should not cause a warning.</summary>
+    private static readonly TimeSpan UnreachableWarningDelay = TimeSpan.FromSeconds(5);
 
     private readonly MemberId _peerId;
     private readonly IPeerHost _host;
@@ -29,7 +33,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private readonly Task _dialLoopTask;
     private volatile FrameSender? _frameSender;
     private int _endpointIndex;
-    private bool _tryPlaintextNext; // For the next connection only: the peer may speak TLS by the one after it.
+    private bool _tryPlaintextNext; // Applies to one attempt only, because the peer may enable TLS later.
     private string? _lastError;
     private long _disconnectedAt;
     private bool _hasWarnedUnreachable;
@@ -45,10 +49,10 @@ internal sealed partial class PeerLink : IAsyncDisposable
         _dialLoopTask = Task.Run(RunDialLoopAsync);
     }
 
-    /// <summary>Where the peer is looked for, one after the other.</summary>
+    /// <summary>The possible addresses of the peer, which are tried in rotation.</summary>
     public IReadOnlyList<DnsEndPoint> CandidateEndpoints { get; }
 
-    /// <summary>Whether the newest connection speaks no TLS.</summary>
+    /// <summary>Whether the latest connection was opened without TLS.</summary>
     public bool IsPlaintext { get; private set; }
 
     private DnsEndPoint CurrentEndpoint => CandidateEndpoints[_endpointIndex % CandidateEndpoints.Count];
@@ -85,7 +89,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
                         await RunConnectionAsync(stream);
                     }
 
-                    _endpointIndex--; // It is looked for there first.
+                    _endpointIndex--; // Cancels the increment below, so the address that worked is tried first.
                 }
             }
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
@@ -110,7 +114,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
     }
 
     /// <summary>
-    /// A socket that notices within seconds that nothing reaches the peer; TCP alone waits longer and longer.
+    /// Creates a socket that, on Linux, fails within seconds if its data is not acknowledged. By default, TCP
+    /// retransmits for many minutes.
     /// </summary>
     private static Socket CreateSocket()
     {
@@ -159,7 +164,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         catch (AuthenticationException)
         {
             _tryPlaintextNext = !_host.RequiresTls;
-            ReportConnectionError("it speaks no TLS.");
+            ReportConnectionError("the peer does not accept TLS.");
             _host.OnDialFailed(_peerId, isReachable: true);
             return null;
         }
@@ -183,7 +188,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
     private async Task<bool> ExchangeAndValidateHandshakesAsync(Stream stream, CancellationToken stop)
     {
         var (handshake, error) = await ExchangeHandshakesAsync(stream, _host.CreateOutgoingHandshake(_peerId), stop);
-        error ??= handshake!.From.Value == _peerId.Value ? null : $"member {handshake.From} answers there.";
+        error ??= handshake!.From.Value == _peerId.Value ? null : $"that address belongs to member {handshake.From}.";
         if (error is not null)
         {
             ReportConnectionError(error);
@@ -192,12 +197,14 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
 
         handshake = handshake! with { ArrivedOverMutualTls = stream is SslStream, IsReplyToOutboundDial = true };
-        return _host.HandleHandshake(handshake) is null && handshake.From == _peerId; // Why not is told there; a later life of the member gets its own connection.
+
+        // The host logs any rejection. A different generation of the peer needs a link of its own.
+        return _host.HandleHandshake(handshake) is null && handshake.From == _peerId;
     }
 
-    /// <summary>Asks who is there, without taking part in anything.</summary>
-    /// <returns>The handshake or the reason why there is none, and whether the TCP connection was accepted.</returns>
-    /// <param name="certificates">Null to ask in clear.</param>
+    /// <summary>Exchanges handshakes to identify the member at an address, and then disconnects.</summary>
+    /// <param name="certificates">The certificates for TLS, or null to connect in plaintext.</param>
+    /// <returns>The handshake or an error, and whether the TCP connection was accepted.</returns>
     public static async Task<(Handshake? Handshake, string? Error, bool IsReachable)> ProbeWithHandshakeAsync(
         DnsEndPoint address,
         Handshake handshake,
@@ -220,16 +227,16 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
         catch (AuthenticationException)
         {
-            return (null, "it speaks no TLS.", isReachable);
+            return (null, "the peer does not accept TLS.", isReachable);
         }
         catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
         {
-            var error = failure is OperationCanceledException ? "nobody answers there." : DescribeError(failure);
+            var error = failure is OperationCanceledException ? "the connection timed out." : DescribeError(failure);
             return (null, error, isReachable);
         }
     }
 
-    /// <summary>Sends a handshake, and returns the response or the reason why there is none.</summary>
+    /// <summary>Sends a handshake, and returns the response or an error.</summary>
     private static async Task<(Handshake? Handshake, string? Error)> ExchangeHandshakesAsync(
         Stream stream,
         Handshake handshake,
@@ -244,7 +251,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
         var (state, payload) = await ReadFirstFrameAsync(pipe, stop);
         await pipe.CompleteAsync();
         return state == FrameReadStatus.Incomplete
-            ? (null, "it closed the connection instead of greeting.")
+            ? (null, "the peer closed the connection during the handshake.")
             : HandshakeCodec.Read(payload);
     }
 
@@ -278,7 +285,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
     }
 
     /// <summary>
-    /// The peer never sends here after its greeting: whatever can be read means that the connection ends.
+    /// Waits until the connection closes. The peer sends nothing after its handshake, so any completed read ends the
+    /// connection.
     /// </summary>
     private static async Task WaitForCloseAsync(Stream stream, CancellationTokenSource connectionClosed)
     {
@@ -289,15 +297,17 @@ internal sealed partial class PeerLink : IAsyncDisposable
         }
         catch (Exception failure) when (failure is IOException or OperationCanceledException)
         {
-            // Either way the connection is over.
+            // A failed or canceled read also ends the connection.
         }
 
         await connectionClosed.CancelAsync();
     }
 
-    /// <summary>
-    /// Reads the first frame. Incomplete: the other side closed before; malformed: the payload is empty.
-    /// </summary>
+    /// <summary>Reads the first frame of a connection.</summary>
+    /// <returns>
+    /// The status and the payload, which is empty unless the frame is complete. An incomplete frame means that the peer
+    /// closed the connection.
+    /// </returns>
     internal static async Task<(FrameReadStatus State, byte[] Payload)> ReadFirstFrameAsync(
         PipeReader pipe,
         CancellationToken stop
@@ -327,15 +337,15 @@ internal sealed partial class PeerLink : IAsyncDisposable
         failure switch
         {
             IOException { InnerException: SocketException inner } => DescribeError(inner),
-            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "nobody listens there yet.",
+            SocketException { SocketErrorCode: SocketError.ConnectionRefused } => "the connection was refused.",
             SocketException socket => $"{socket.SocketErrorCode}.",
             OperationCanceledException => "the connection ended.",
             _ => failure.Message,
         };
 
     /// <summary>
-    /// Tells once of a peer that is out of reach for a while; while the cluster is being formed that is nothing
-    /// unusual.
+    /// Logs a connection error, and warns once if the peer stays unreachable. It does not warn before bootstrap, when
+    /// peers are expected to be missing.
     /// </summary>
     private void ReportConnectionError(string error)
     {
@@ -382,14 +392,15 @@ internal sealed partial class PeerLink : IAsyncDisposable
     [LoggerMessage(
         EventId = 6,
         Level = LogLevel.Warning,
-        Message = "Member {Peer} at {Host}:{Port} is out of reach for {Seconds} s: {Error} It is dialed until it answers."
+        Message = "Member {Peer} at {Host}:{Port} has been unreachable for {Seconds} s: {Error} "
+            + "Connection attempts continue."
     )]
     private partial void LogUnreachable(int peer, string host, int port, int seconds, string error);
 
     [LoggerMessage(
         EventId = 7,
         Level = LogLevel.Information,
-        Message = "Member {Peer} at {Host}:{Port} is reached again."
+        Message = "Reconnected to member {Peer} at {Host}:{Port}."
     )]
     private partial void LogReconnected(int peer, string host, int port);
 }

@@ -6,13 +6,15 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// The connections that this member dials: to whom the newest roster names, and before there is one the configuration.
+/// The outbound connections to the peers in the newest cluster configuration. Before bootstrap, the peers come from the
+/// member's settings.
 /// </summary>
 /// <remarks>
-/// A member is looked for where it says itself, where the roster says, and where the configuration says, in turn.
+/// A link tries the address from the peer's last handshake first, then the one in the cluster configuration, and then
+/// the one in the settings.
 /// </remarks>
 /// <param name="configured">All configured members, this one included.</param>
-/// <param name="dial">Begins to dial a member at some places.</param>
+/// <param name="dial">Creates a link to a member, given its possible addresses.</param>
 internal sealed class PeerLinks(
     MemberId self,
     IReadOnlyList<ConfiguredMember> configured,
@@ -25,7 +27,7 @@ internal sealed class PeerLinks(
 
     public int Count => _links.Count;
 
-    /// <summary>How a member greeted last; null when it has not.</summary>
+    /// <summary>Returns the last handshake of a member, or null if none was received.</summary>
     public Handshake? GetLastReceivedHandshake(int member)
     {
         lock (_lastReceivedHandshakes)
@@ -34,7 +36,7 @@ internal sealed class PeerLinks(
         }
     }
 
-    /// <summary>A member has greeted. Gives whether it is somewhere else than before.</summary>
+    /// <summary>Stores a member's handshake. Returns whether its peer address has changed.</summary>
     public bool RecordReceivedHandshake(Handshake handshake)
     {
         lock (_lastReceivedHandshakes)
@@ -45,9 +47,10 @@ internal sealed class PeerLinks(
         }
     }
 
-    /// <summary>
-    /// Connects to those who belong to the cluster now. One call at a time; the others may come meanwhile.
-    /// </summary>
+    /// <summary>Opens and closes links to match a configuration.</summary>
+    /// <remarks>
+    /// Calls to this method and <see cref="ReconnectAll"/> must not overlap. <see cref="Send"/> may run concurrently.
+    /// </remarks>
     public void ApplyConfiguration(ClusterConfiguration? configuration)
     {
         var links = new Dictionary<MemberId, PeerLink>();
@@ -73,7 +76,7 @@ internal sealed class PeerLinks(
         Volatile.Write(ref _links, links.ToFrozenDictionary());
     }
 
-    /// <summary>This member greets as somebody else from now on: its connections of before end.</summary>
+    /// <summary>Replaces all links, so that every peer receives a new handshake.</summary>
     public void ReconnectAll()
     {
         var links = _links.ToFrozenDictionary(link => link.Key, link => dial(link.Key, link.Value.CandidateEndpoints));
@@ -81,7 +84,7 @@ internal sealed class PeerLinks(
         Volatile.Write(ref _links, links);
     }
 
-    /// <summary>Sends messages; those to somebody without a connection are dropped.</summary>
+    /// <summary>Sends messages, and drops those whose recipient is not connected.</summary>
     public void Send(List<(MemberId To, PeerMessage Message)> messages)
     {
         var links = Volatile.Read(ref _links);
@@ -128,7 +131,7 @@ internal sealed class PeerLinks(
     }
 }
 
-/// <summary>A host and a port, as one text: an IPv6 address stands in brackets.</summary>
+/// <summary>Formats and parses <c>host:port</c> addresses. An IPv6 host is enclosed in brackets.</summary>
 internal static class MemberAddress
 {
     public static string Format(DnsEndPoint endpoint) =>
@@ -136,7 +139,7 @@ internal static class MemberAddress
             ? $"[{endpoint.Host}]:{endpoint.Port}"
             : $"{endpoint.Host}:{endpoint.Port}";
 
-    /// <summary>Null when it is no host with a port.</summary>
+    /// <summary>Parses an address. Returns null if the host is missing or the port is invalid.</summary>
     public static DnsEndPoint? TryParse(string text)
     {
         var colon = text.LastIndexOf(':');

@@ -4,7 +4,7 @@ using Ordo.Replication;
 namespace Ordo.Server.Runtime;
 
 /// <summary>
-/// Which peers are refused at the moment, and when that is worth a line. Calls may come from several threads.
+/// Tracks which peers are currently rejected, and throttles the warnings about them. This class is thread-safe.
 /// </summary>
 internal sealed class PeerRejectionTracker(TimeProvider time)
 {
@@ -12,7 +12,7 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
     private readonly Dictionary<MemberId, LogThrottle> _logThrottles = [];
     private readonly Dictionary<MemberId, string> _rejectionReasonsByPeer = [];
 
-    /// <summary>Why the peer with the lowest number among those refused is so; null when none is.</summary>
+    /// <summary>The reason for the rejected peer with the lowest ID, or null if no peer is rejected.</summary>
     public string? CurrentReason
     {
         get
@@ -27,11 +27,11 @@ internal sealed class PeerRejectionTracker(TimeProvider time)
     }
 
     /// <summary>
-    /// Notes what was said to a peer, null when nothing stands against it. Gives whether it is worth a warning.
+    /// Records the result of a handshake, where null means accepted. Returns whether to log a warning.
     /// </summary>
     public bool RecordHandshakeResult(MemberId peer, HandshakeRejection? rejection)
     {
-        peer = peer.WithoutGeneration; // A later life starts with a clean slate.
+        peer = peer.WithoutGeneration; // Accepting a new generation clears the rejection of the old one.
         lock (_lock)
         {
             if (rejection is null or { IsTransient: true })

@@ -5,10 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Ordo.Server.Runtime;
 
-/// <summary>What a member shows of itself, and whose certificates it believes.</summary>
-/// <param name="CaCertificates">
-/// The roots of the cluster's own authority; empty when members do not speak TLS to each other.
-/// </param>
+/// <summary>A member's own certificate, and the CAs that it trusts.</summary>
+/// <param name="CaCertificates">The root certificates of the cluster's CA. Empty if peer TLS is disabled.</param>
 internal sealed record MemberCertificates(
     SslStreamCertificateContext OwnCertificate,
     X509Certificate2Collection CaCertificates
@@ -16,12 +14,12 @@ internal sealed record MemberCertificates(
 {
     private const string ServerAuthOid = "1.3.6.1.5.5.7.3.1"; // RFC 5280, §4.2.1.12.
 
-    /// <summary>When its own certificate is valid no more.</summary>
     public DateTimeOffset OwnCertificateExpiresAt => new(OwnCertificate.TargetCertificate.NotAfter);
 
-    /// <summary>What the accepting side of a connection asks for.</summary>
+    /// <summary>Creates the TLS options for inbound connections.</summary>
     /// <param name="requireMember">
-    /// Whether the other side must be a member; else it may show a certificate of the authority, or none.
+    /// Whether the client must present a member certificate. If false, it may present any certificate from the
+    /// cluster's CA, or none.
     /// </param>
     public SslServerAuthenticationOptions CreateTlsServerOptions(bool requireMember) =>
         new()
@@ -37,7 +35,8 @@ internal sealed record MemberCertificates(
         };
 
     /// <summary>
-    /// Whether it is a server's: those of users are for clients only, and must not let them pose as members.
+    /// Returns whether a certificate allows server authentication. User certificates come from the same CA but allow
+    /// only client authentication, so this check prevents users from impersonating members.
     /// </summary>
     private static bool HasServerAuthUsage(X509Certificate2 certificate) =>
         certificate
@@ -57,12 +56,12 @@ internal sealed record MemberCertificates(
     }
 }
 
-/// <summary>The side of a connection between members that dials, and so speaks first.</summary>
+/// <summary>The client side of TLS between members.</summary>
 internal static class PeerTls
 {
-    /// <summary>Proves who is there, both ways.</summary>
-    /// <exception cref="IOException">The other side shows a certificate that is of no use, and why.</exception>
-    /// <exception cref="AuthenticationException">The other side speaks no TLS.</exception>
+    /// <summary>Performs a mutual TLS handshake.</summary>
+    /// <exception cref="IOException">The peer's certificate is invalid. The message gives the reason.</exception>
+    /// <exception cref="AuthenticationException">The peer does not accept TLS.</exception>
     public static async Task<SslStream> AuthenticateAsClientAsync(
         Stream stream,
         string host,
@@ -99,13 +98,13 @@ internal static class PeerTls
         }
     }
 
-    /// <summary>Why a certificate is of no use, in one sentence; null when nothing is wrong with it.</summary>
+    /// <summary>Returns why the peer's certificate is invalid, or null if it is valid.</summary>
     private static string? ValidateServerCertificate(string host, X509Chain? chain, SslPolicyErrors errors) =>
         errors == SslPolicyErrors.None ? null
-        : errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "it shows no certificate."
+        : errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable) ? "it presented no certificate."
         : chain?.ChainStatus.Any(status => status.Status.HasFlag(X509ChainStatusFlags.NotTimeValid)) == true
             ? "its certificate has expired, or is not valid yet."
         : errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors)
-            ? "its certificate is not of this cluster's authority (tls:ca)."
-        : $"its certificate is for another name than {host}.";
+            ? "its certificate was not issued by this cluster's CA (tls:ca)."
+        : $"its certificate is not valid for the host name {host}.";
 }

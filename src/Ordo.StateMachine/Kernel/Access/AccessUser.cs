@@ -103,13 +103,13 @@ public sealed record AccessUser(string Name, ReadOnlyMemory<byte> TokenHash, IRe
         ?? (
             TokenHash.Length is 0 or TokenHashLength
                 ? null
-                : $"The hash of a token has {TokenHashLength} bytes, not {TokenHash.Length}."
+                : $"A token hash must be {TokenHashLength} bytes, not {TokenHash.Length}."
         )
-        ?? (Rules.Count <= MaxRules ? null : $"A user has at most {MaxRules} rights, not {Rules.Count}.")
+        ?? (Rules.Count <= MaxRules ? null : $"A user can have at most {MaxRules} permissions, not {Rules.Count}.")
         ?? (QuotaPercent is >= 0 and <= 100 ? null : $"A user's quota must be 1 to 100 percent, not {QuotaPercent}.")
         ?? Rules
             .Select(rule =>
-                rule.Permission is Permission.None or > Permission.Admin ? "A right is read, write or admin."
+                rule.Permission is Permission.None or > Permission.Admin ? "A permission must be read, write or admin."
                 : rule.NamePrefix.Length == 0 ? null
                 : ResourceNameRules.Validate(rule.NamePrefix, subject: "prefix")
             )

@@ -46,7 +46,10 @@ public static class CommandCodec
         command.WriteTo(writer);
         if (writer.Length - start > MaxCommandBytes)
         {
-            throw new ArgumentException($"A command is at most {MaxCommandBytes} bytes.", nameof(command));
+            throw new ArgumentException(
+                $"A command must be at most {MaxCommandBytes} bytes, not {writer.Length - start}.",
+                nameof(command)
+            );
         }
     }
 

@@ -14,7 +14,7 @@ internal readonly record struct CommandContext(ulong LogPosition, long ClusterTi
     /// </summary>
     public long WallClockMs { get; init; }
 
-    /// <summary>The list that receives the events, or null if nobody listens.</summary>
+    /// <summary>The list that receives the events, or null to discard them.</summary>
     public List<StateEvent>? Events { private get; init; }
 
     /// <summary>The owner of the records that the command creates, or 0 if they have none.</summary>

@@ -2,10 +2,11 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Who submitted a command first. The state applies each origin once (INVARIANTS 12).</summary>
+/// <summary>Identifies a command by the member that first submitted it.</summary>
 /// <remarks>
-/// A member raises its boot number durably before each start, and counts its commands within a boot from 1 without
-/// gaps.
+/// The state applies each origin only once, so a member can safely send a command again. A member persists a higher
+/// incarnation at each start, before it submits a command. Within an incarnation, it numbers its commands consecutively
+/// from 1.
 /// </remarks>
 public readonly record struct Origin(MemberId Member, ulong Incarnation, ulong CommandNumber)
 {

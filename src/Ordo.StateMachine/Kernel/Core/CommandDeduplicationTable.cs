@@ -14,7 +14,7 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
     /// <summary>Returns the last applied command of a member. Its numbers are 0 if there was none.</summary>
     public LastAppliedCommandRow GetLastApplied(MemberId member) => _lastAppliedByMember[member.Value];
 
-    /// <summary>Whether the origin is the next one of its member.</summary>
+    /// <summary>Checks that the origin directly follows the last applied command of its member.</summary>
     public ApplyOutcome CheckForDuplicateOrOutOfOrder(Origin origin)
     {
         ref readonly var last = ref _lastAppliedByMember[origin.Member.Value];
@@ -47,7 +47,7 @@ internal sealed class CommandDeduplicationTable(IncrementalStateHash contentHash
         contentHash.ReplaceRecordAndUpdateHash(ref row, next);
     }
 
-    /// <summary>Forgets all members.</summary>
+    /// <summary>Removes the rows of all members.</summary>
     public void Clear()
     {
         foreach (ref readonly var row in _lastAppliedByMember.AsSpan())

@@ -66,7 +66,7 @@ internal sealed class CoreModule : StateModule
         _clusterConfiguration = row;
     }
 
-    /// <summary>The members of the new cluster count their incarnations from the start.</summary>
+    /// <summary>Clears the origins, because the members of the new cluster start with new incarnations.</summary>
     public override void OnRestore(CommandContext context) => Origins.Clear();
 
     public override void CaptureSnapshot(ICollection<ISnapshotPart> parts)

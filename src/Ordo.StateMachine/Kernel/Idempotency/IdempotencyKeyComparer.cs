@@ -19,12 +19,12 @@ internal sealed class IdempotencyKeyComparer
 
     public int GetHashCode(ReadOnlySpan<byte> alternate)
     {
-        // The runtime's string hash is seeded per process: no client can choose keys that collide, and only the lookup
-        // may depend on it.
+        // The runtime seeds its string hash randomly in each process, so a client cannot choose keys that collide. The
+        // hash differs between members, and must therefore be used only for lookups.
         Span<char> text = stackalloc char[IdempotencyKeyRules.MaxLength];
         return string.GetHashCode(text[..Encoding.ASCII.GetChars(alternate, text)], StringComparison.Ordinal);
     }
 
     public IdempotencyRecord Create(ReadOnlySpan<byte> alternate) =>
-        throw new NotSupportedException("A key alone makes no record.");
+        throw new NotSupportedException("An idempotency record cannot be created from a key alone.");
 }

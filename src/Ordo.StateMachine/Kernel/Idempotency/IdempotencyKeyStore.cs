@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <summary>The idempotency keys of all modules. A key is removed when it expires, and never to free space.</summary>
 internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, StateLimits limits, QuotaTable quotas)
 {
-    /// <summary>Every table that is not empty, by its first expiry.</summary>
+    /// <summary>The tables that have keys, ordered by their earliest expiry.</summary>
     private readonly PriorityQueue<IdempotencyKeyTable, ExpiryQueueEntry> _tablesByExpiry = new();
 
     public int TotalKeyCount { get; private set; }
@@ -22,7 +22,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
             ? null
             : quotas.CheckQuota(QuotaResource.Keys, context.User, MemoryFootprint.ForIdempotencyKey(key.Length));
 
-    /// <summary>Adds a record to the table of its owner. There must be room.</summary>
+    /// <summary>Adds a record to a table. The caller must have checked the quota.</summary>
     public void Add(IdempotencyKeyTable table, IdempotencyRecord record)
     {
         contentHash.Add(table.Add(record));
@@ -35,7 +35,8 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
     }
 
     /// <summary>
-    /// Removes some expired keys. Expiry, name and age alone decide which, so that every member removes the same.
+    /// Removes a limited number of expired keys. The choice depends only on expiry times, scope names and insertion
+    /// order, so every member removes the same keys.
     /// </summary>
     public void RemoveExpired(long timeMs)
     {
@@ -58,7 +59,7 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
         }
     }
 
-    /// <summary>Forgets all keys of an owner that is removed.</summary>
+    /// <summary>Removes all keys of a resource that is being removed.</summary>
     public void RemoveTable(IdempotencyKeyTable table)
     {
         if (table.Count > 0)
@@ -85,7 +86,8 @@ internal sealed class IdempotencyKeyStore(IncrementalStateHash contentHash, Stat
 }
 
 /// <summary>
-/// When something of a name goes. Time and name alone decide about the order, so that it is the same on every member.
+/// The time at which the oldest record of a resource expires. Entries are sorted by time and then by name, so the order
+/// is the same on every member.
 /// </summary>
 internal readonly record struct ExpiryQueueEntry(long ExpiresAtMs, string ScopeName) : IComparable<ExpiryQueueEntry>
 {

@@ -25,22 +25,22 @@ internal sealed class IdempotencyKeyTable
     /// <summary>Identifies the resource that the keys belong to. It must be unique among all modules.</summary>
     public string ScopeName { get; }
 
-    /// <summary>What the hashes of these keys begin with, so that a key counts for its owner only.</summary>
+    /// <summary>The seed of the record hashes. It makes equal keys of different resources hash differently.</summary>
     public ulong HashSeed { get; }
 
-    /// <summary>The sum of the hashes of all records here: what the content loses when the owner is removed.</summary>
+    /// <summary>The sum of the record hashes. Removing the resource subtracts it from the content hash.</summary>
     public ulong RecordHashSum { get; private set; }
 
-    /// <summary>How many records are held, expired ones that are not swept yet included.</summary>
+    /// <summary>The number of records, including expired ones that have not been removed yet.</summary>
     public int Count => _byExpiry.Count;
 
-    /// <summary>The record that expires first. There must be one.</summary>
+    /// <summary>The record that expires first. The table must not be empty.</summary>
     public IdempotencyRecord OldestRecord => _byExpiry.Peek();
 
-    /// <summary>When the first record expires. There must be one.</summary>
+    /// <summary>The expiry time of the oldest record. The table must not be empty.</summary>
     public long EarliestExpiresAtMs => _byExpiry.Peek().ExpiresAtMs;
 
-    /// <summary>When the record added last expires. There must be one.</summary>
+    /// <summary>The expiry time of the newest record. The table must not be empty.</summary>
     public long LatestExpiresAtMs => _byExpiry.Last.ExpiresAtMs;
 
     public static ulong ComputeHashSeed(string scopeName)
@@ -53,9 +53,10 @@ internal sealed class IdempotencyKeyTable
     public bool TryFind(ReadOnlySpan<byte> key, long timeMs, out IdempotencyRecord record) =>
         _byKeyBytes.TryGetValue(key, out record) && record.ExpiresAtMs > timeMs;
 
-    /// <summary>
-    /// Adds a record that expires last, and gives its hash. It takes the place of an expired one of the same key.
-    /// </summary>
+    /// <summary>Adds a record and returns its hash. It must not expire before any existing record.</summary>
+    /// <remarks>
+    /// An older record with the same key can no longer be found, but stays in the queue until it is removed as expired.
+    /// </remarks>
     public ulong Add(IdempotencyRecord record)
     {
         _byKey.Remove(record);
@@ -66,7 +67,7 @@ internal sealed class IdempotencyKeyTable
         return hash;
     }
 
-    /// <summary>Removes the record that expires first, and gives its hash.</summary>
+    /// <summary>Removes the record that expires first, and returns its hash.</summary>
     public ulong RemoveOldest()
     {
         var record = _byExpiry.Dequeue();

@@ -5,9 +5,9 @@ namespace Ordo.StateMachine;
 
 /// <summary>One idempotency key and its result. It is kept as the bytes that are hashed.</summary>
 /// <remarks>
-/// The module decides what the two numbers mean. The fingerprint tells a retry from a different request with the same
-/// key, and the first value is what the module needs to rebuild the result. With one small immutable array for each
-/// key, a million keys take about 120 MB, and snapshots can share the arrays.
+/// The module decides what the two numbers mean. The fingerprint distinguishes a retry from a different request with
+/// the same key, and the first value is what the module needs to rebuild the result. With one small immutable array for
+/// each key, a million keys take about 120 MB, and snapshots can share the arrays.
 /// </remarks>
 internal readonly struct IdempotencyRecord
 {

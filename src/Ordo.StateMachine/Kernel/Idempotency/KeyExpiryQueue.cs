@@ -4,16 +4,13 @@ using System.Diagnostics;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// The keys of one sequence in the order in which they came, which is the order in which they expire.
-/// </summary>
-/// <remarks>
-/// Chunks are only written behind their last record: a captured range stays as it is, and capturing costs nothing.
-/// </remarks>
+/// <summary>The idempotency keys of one resource in insertion order, which is also their expiry order.</summary>
+/// <remarks>Chunks are append-only, so a snapshot can share them instead of copying the records.</remarks>
 internal sealed class KeyExpiryQueue
 {
-    private const int MinRecordsPerChunk = 4; // Small, for the many sequences with few keys.
-    private const int MaxRecordsPerChunk = 512; // Chunks double up to this: 4 KiB of references.
+    // Chunks start small, because most resources have few keys. They double up to 4 KiB of references.
+    private const int MinRecordsPerChunk = 4;
+    private const int MaxRecordsPerChunk = 512;
 
     private KeyQueueChunk _headChunk = new(MinRecordsPerChunk);
     private KeyQueueChunk _tailChunk;
@@ -24,20 +21,20 @@ internal sealed class KeyExpiryQueue
 
     public int Count { get; private set; }
 
-    /// <summary>The record added last. There must be one.</summary>
+    /// <summary>The newest record. The queue must not be empty.</summary>
     public IdempotencyRecord Last => _tailChunk.Records[_tailIndex - 1];
 
-    /// <summary>The record that expires first. There must be one.</summary>
+    /// <summary>Returns the record that expires first. The queue must not be empty.</summary>
     public IdempotencyRecord Peek()
     {
         if (Count == 0)
         {
-            throw new UnreachableException("An empty queue has no head.");
+            throw new UnreachableException("The key expiry queue is empty.");
         }
 
         if (_headIndex == _headChunk.Records.Length)
         {
-            _headChunk = _headChunk.Next ?? throw new UnreachableException("A counted record has a chunk.");
+            _headChunk = _headChunk.Next ?? throw new UnreachableException("The key expiry queue is missing a chunk.");
             _headIndex = 0;
         }
 
@@ -72,13 +69,13 @@ internal sealed class KeyExpiryQueue
         return record;
     }
 
-    /// <summary>All records of now. The range may be read on another thread.</summary>
+    /// <summary>Captures the current records. The result may be read on another thread.</summary>
     public KeyQueueSnapshot CaptureSnapshot() => new(_headChunk, _headIndex, Count);
 
-    /// <summary>A part of a queue that does not change any more.</summary>
+    /// <summary>An immutable range of the queue.</summary>
     internal readonly struct KeyQueueSnapshot(KeyQueueChunk? head, int headIndex, int count)
     {
-        /// <summary>Writes the records in their order; the seed says whose keys they are.</summary>
+        /// <summary>Writes the records in order, with the hash seed of their table.</summary>
         public void WriteTo(StateSnapshotWriter writer, ulong seed)
         {
             foreach (var record in EnumerateRecords())

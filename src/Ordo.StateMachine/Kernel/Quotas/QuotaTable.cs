@@ -166,7 +166,7 @@ internal sealed class QuotaTable : StateModule, IQuotasView
         return CommandResult.Ok();
     }
 
-    /// <summary>A command that adds no record passes a full count, and one that frees bytes always passes.</summary>
+    /// <summary>Returns whether additional usage fits. Each limit applies only if its usage would increase.</summary>
     private static bool IsWithinLimit(QuotaUsage used, QuotaUsage additional, QuotaUsage limit, int extraPercent) =>
         (additional.RecordCount <= 0 || used.RecordCount + additional.RecordCount <= limit.RecordCount)
         && (

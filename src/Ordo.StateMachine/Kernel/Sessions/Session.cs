@@ -5,20 +5,19 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// One session in memory: its row, and its answers by rising number. Only <see cref="SessionTable"/> changes it.
-/// </summary>
+/// <summary>A client session and its stored responses. Only <see cref="SessionTable"/> changes it.</summary>
 /// <remarks>
-/// A client waits for some dozens of answers at most, nearly in order: a sorted list is the smallest and fastest thing.
+/// The responses are in a list that is sorted by request number. This is efficient because a client typically has at
+/// most a few dozen pending requests, which arrive almost in order.
 /// </remarks>
 internal sealed class Session(SessionRow row)
 {
     private readonly List<StoredResponse> _responses = [];
 
-    /// <summary>The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it.</summary>
+    /// <summary>The row. It is changed in place, together with the content hash.</summary>
     public SessionRow Row = row;
 
-    /// <summary>The sum of the hashes of all answers here: what the content loses when the session ends.</summary>
+    /// <summary>The sum of the response hashes. Ending the session subtracts it from the content hash.</summary>
     public ulong ResponsesHashSum { get; private set; }
 
     public int ResponseCount => _responses.Count;
@@ -26,10 +25,10 @@ internal sealed class Session(SessionRow row)
     /// <summary>What the stored responses count against the owner's quota.</summary>
     public QuotaUsage ResponseQuotaUsage { get; private set; }
 
-    /// <summary>The highest number with an answer. There must be one.</summary>
+    /// <summary>The highest request number with a stored response. At least one response must be stored.</summary>
     public ulong HighestStoredRequestNumber => _responses[^1].RequestNumber;
 
-    /// <summary>Its place among all sessions, by last use; null once it has ended.</summary>
+    /// <summary>The session's node in the list that is ordered by last use, or null after it has ended.</summary>
     public LinkedListNode<Session>? LruNode { get; set; }
 
     public bool TryFindResponse(ulong number, out StoredResponse response)
@@ -40,7 +39,7 @@ internal sealed class Session(SessionRow row)
         return found;
     }
 
-    /// <summary>Keeps an answer, and gives its hash. The number must not have one.</summary>
+    /// <summary>Stores a response and returns its hash. The request number must not have a response yet.</summary>
     public ulong AddResponse(StoredResponse response)
     {
         _responses.Insert(FindResponseIndex(response.RequestNumber), response);
@@ -74,7 +73,7 @@ internal sealed class Session(SessionRow row)
     public void CopyResponses(Span<StoredResponse> destination) =>
         CollectionsMarshal.AsSpan(_responses).CopyTo(destination);
 
-    /// <summary>Gives memory back that only a burst of requests needed.</summary>
+    /// <summary>Releases the memory that is left over from a burst of requests.</summary>
     private void TrimExcessCapacity()
     {
         const int minCapacity = 16;
@@ -84,7 +83,7 @@ internal sealed class Session(SessionRow row)
         }
     }
 
-    /// <summary>Where the number stands, or would stand. Most often it is the highest.</summary>
+    /// <summary>Returns the index of a request number, or the index at which it would be inserted.</summary>
     private int FindResponseIndex(ulong number)
     {
         if (_responses.Count == 0 || HighestStoredRequestNumber < number)
@@ -111,9 +110,9 @@ internal sealed class Session(SessionRow row)
     }
 }
 
-/// <summary>
-/// One session. It was last used at an ordered time in unix milliseconds, and its client awaits number 1 at first.
-/// </summary>
+/// <summary>The snapshot record of a client session.</summary>
+/// <param name="LastUsedAtMs">The cluster time of the last request, in Unix milliseconds.</param>
+/// <param name="LowestPendingRequestNumber">The lowest number that the client has not acknowledged.</param>
 /// <param name="OwnerUserId">The user who opened it, or 0. No other user can use or close it.</param>
 internal readonly record struct SessionRow(
     ulong Id,

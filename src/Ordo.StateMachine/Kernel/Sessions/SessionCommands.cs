@@ -20,7 +20,7 @@ public sealed record CloseSessionCommand(ulong SessionId) : Command
     internal static CommandDefinition<CloseSessionCommand> Definition { get; } =
         new(kind: 17, Permission.None, static (_, ref reader) => new(reader.ReadVarUInt64()));
 
-    public override string? Validate() => SessionId == 0 ? "The session id must be at least 1." : null;
+    public override string? Validate() => SessionId == 0 ? "The session ID must be at least 1." : null;
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() => [("id", (long)SessionId)];
 

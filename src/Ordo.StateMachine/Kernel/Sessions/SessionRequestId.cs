@@ -2,26 +2,27 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// The place of a command in its client's session. Answers below the lowest awaited number are dropped (INVARIANTS 13).
-/// </summary>
+/// <summary>Identifies a request within a client session.</summary>
+/// <param name="LowestPendingRequestNumber">
+/// The lowest number for which the client still needs a response. The session discards all earlier responses.
+/// </param>
 public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNumber, ulong LowestPendingRequestNumber)
 {
     /// <summary>
-    /// How many numbers, from the lowest awaited one on, a session may use: all that one client makes members remember.
+    /// How many request numbers a session may use, starting at the lowest pending one. This limits the number of
+    /// responses that the cluster stores for one session.
     /// </summary>
     public const int RequestWindowSize = 1024;
 
-    /// <summary>
-    /// Whether the client runs further ahead of itself than <see cref="RequestWindowSize"/>; such a request is refused.
-    /// </summary>
+    /// <summary>Whether the request number is beyond the request window. Such a request is rejected.</summary>
     public bool IsOutsideWindow => RequestNumber - LowestPendingRequestNumber >= RequestWindowSize;
 
-    /// <summary>One line that says what is wrong, or null.</summary>
+    /// <summary>Returns an error message if a field is invalid, and otherwise null.</summary>
     public string? Validate() =>
         SessionId > 0 && LowestPendingRequestNumber > 0 && RequestNumber >= LowestPendingRequestNumber
             ? null
-            : "The session id and the lowest awaited number must be at least 1, and the request number not below the lowest awaited one.";
+            : "The session ID and the lowest awaited number must be at least 1, and the request number must not be "
+                + "below the lowest awaited number.";
 
     internal void WriteTo(ByteWriter writer)
     {
@@ -30,7 +31,7 @@ public readonly record struct SessionRequestId(ulong SessionId, ulong RequestNum
         writer.WriteVarUInt64(LowestPendingRequestNumber);
     }
 
-    /// <summary>Reads what <see cref="WriteTo"/> wrote; the caller checks it.</summary>
+    /// <summary>Reads what <see cref="WriteTo"/> wrote. The caller must validate the result.</summary>
     internal static SessionRequestId Read(ref ByteReader reader) =>
         new(reader.ReadVarUInt64(), reader.ReadVarUInt64(), reader.ReadVarUInt64());
 }

@@ -4,10 +4,14 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine;
 
 /// <summary>
-/// The sum, modulo 2⁶⁴, of the hashes of all records. It knows no order, so each feature keeps it up to date.
+/// The sum of the hashes of all records, modulo 2⁶⁴. The sum does not depend on the order of the records, so a module
+/// can update it whenever it adds, changes or removes one.
 /// </summary>
-/// <remarks>What is taken off is always hashed from memory and never from a remembered value: when memory changed by
-/// itself, the sum no longer fits, and the next full recomputation shows it (INVARIANTS 3).</remarks>
+/// <remarks>
+/// When a single record is changed or removed, its hash is computed again from memory. If that memory was corrupted,
+/// the subtracted hash differs from the added one. The next full recomputation therefore detects the corruption, even
+/// though the record no longer exists.
+/// </remarks>
 internal sealed class IncrementalStateHash
 {
     private readonly ByteWriter _scratch = new();
@@ -15,7 +19,8 @@ internal sealed class IncrementalStateHash
     public ulong Value { get; private set; }
 
     /// <summary>
-    /// The hash of a record kept as bytes. The seed says whose it is: equal keys of two sequences hash differently.
+    /// Computes the hash of an encoded record. The seed identifies the resource that the record belongs to, so that
+    /// equal records of different resources hash differently.
     /// </summary>
     public static ulong ComputeRecordHash(ReadOnlySpan<byte> record, ulong seed) => Hash64.Compute(record, seed);
 

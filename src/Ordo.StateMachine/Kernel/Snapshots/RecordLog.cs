@@ -4,43 +4,45 @@ using System.Diagnostics;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The messages of one topic, or the numbers of one period, in a row, each as the very bytes that are hashed
-/// and stand in the image.</summary>
-/// <remarks>They lie one behind the other in blocks that are only written behind their last message. So what was
-/// captured, or given to a reader, stays as it is, and a hundred bytes take not much more than that.</remarks>
+/// <summary>
+/// A list of encoded records with consecutive offsets, such as the messages of a topic or the numbers of a period.
+/// </summary>
+/// <remarks>
+/// The records are packed into append-only blocks, in the encoding that is hashed and written to snapshots. This keeps
+/// the overhead per record small, and lets snapshots and readers share the bytes without copying them.
+/// </remarks>
 internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockBytes)
 {
-    private const int DefaultMinBlockBytes = 1024; // For the many topics with few messages; they grow with what is kept.
-    private const int MaxBlockBytes = 128 * 1024; // A longer message has one for itself.
+    // Blocks start small and grow with the log. A record that exceeds the maximum gets a block of its own.
+    private const int DefaultMinBlockBytes = 1024;
+    private const int MaxBlockBytes = 128 * 1024;
 
     private readonly List<RecordBlock> _blocks = [];
 
-    /// <summary>The offset of the first message that is kept; one behind the last when there is none.</summary>
+    /// <summary>The offset of the oldest record. It equals <see cref="NextOffset"/> if the log is empty.</summary>
     public long FirstOffset { get; private set; } = 1;
 
     public int Count { get; private set; }
 
-    /// <summary>What the messages take, in bytes.</summary>
+    /// <summary>The total size of the records, excluding unused space in the blocks.</summary>
     public long SizeBytes { get; private set; }
 
     public long NextOffset => FirstOffset + Count;
 
-    /// <summary>The record of a message that is kept.</summary>
+    /// <summary>Returns the record at an offset, which must be in the log.</summary>
     public ReadOnlyMemory<byte> this[long offset]
     {
         get
         {
-            Debug.Assert(offset >= FirstOffset && offset < NextOffset, "The message is kept.");
+            Debug.Assert(offset >= FirstOffset && offset < NextOffset, "The offset is outside the log.");
             return _blocks[FindBlockIndex(offset)].GetRecord(offset);
         }
     }
 
-    /// <summary>
-    /// Begins again at an offset, as an image or the end of all messages has it. There must be no message.
-    /// </summary>
+    /// <summary>Sets the offset that the first record will get. The log must be empty.</summary>
     public void SetFirstOffset(long offset)
     {
-        Debug.Assert(Count == 0, "No message is lost.");
+        Debug.Assert(Count == 0, "The first offset can be set only while the log is empty.");
         FirstOffset = offset;
     }
 
@@ -53,7 +55,8 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
                 _blocks[^1] = _blocks[^1].CloneFromOffset(FirstOffset);
             }
 
-            var size = (int)Math.Clamp(SizeBytes, minBlockBytes, MaxBlockBytes); // So blocks take no more than twice what is kept.
+            // A new block is about as large as the log, so the blocks use at most about twice the size of the records.
+            var size = (int)Math.Clamp(SizeBytes, minBlockBytes, MaxBlockBytes);
             _blocks.Add(new RecordBlock(NextOffset, Math.Max(size, record.Length)));
         }
 
@@ -62,7 +65,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         SizeBytes += record.Length;
     }
 
-    /// <summary>Lets the first message go. There must be one.</summary>
+    /// <summary>Removes the oldest record. The log must not be empty.</summary>
     public void RemoveFirst()
     {
         SizeBytes -= this[FirstOffset].Length;
@@ -80,7 +83,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         }
     }
 
-    /// <summary>All messages of now. They may be read on another thread.</summary>
+    /// <summary>Captures the current records. The result may be read on another thread.</summary>
     public RecordLogSnapshot CaptureSnapshot() => new([.. _blocks], FirstOffset, NextOffset);
 
     private int FindBlockIndex(long offset)
@@ -96,7 +99,7 @@ internal sealed class RecordLog(int minBlockBytes = RecordLog.DefaultMinBlockByt
         return low;
     }
 
-    /// <summary>A part of the log that does not change any more.</summary>
+    /// <summary>An immutable range of the log.</summary>
     internal readonly struct RecordLogSnapshot(RecordBlock[] blocks, long first, long next)
     {
         public void WriteTo(StateSnapshotWriter writer, ulong seed)

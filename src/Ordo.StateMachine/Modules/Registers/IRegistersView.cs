@@ -13,7 +13,7 @@ public interface IRegistersView
     /// <param name="cursor">The cursor of the previous page, or the default for the first page.</param>
     /// <param name="position">The current position of the state.</param>
     /// <param name="limit">How many numbers to examine. A page can therefore be empty without being the last.</param>
-    /// <returns>The page, or the status that explains why there is none.</returns>
+    /// <returns>The page, or null and the reason for the rejection.</returns>
     (CommandStatus Status, RegisterPage? Page) ReadPage(
         string name,
         RegisterQuery query,

@@ -7,14 +7,14 @@ using System.Text;
 namespace Ordo.StateMachine;
 
 /// <summary>How the numbers of a register are printed, such as <c>INV-{yyyy}-{id:00000}</c>.</summary>
-/// <remarks>Each field but the id always has the same length, so that a text can be read back.</remarks>
+/// <remarks>Every field except the ID has a fixed length, so a formatted number can be parsed again.</remarks>
 public sealed class NumberFormat
 {
     public const int MaxPatternLength = 100;
 
-    private const int MaxPaddedIdDigits = 18; // The longest id has 19.
+    private const int MaxPaddedIdDigits = 18; // The largest ID has 19 digits.
     private const string AllowedPlaceholdersHint =
-        "allowed: {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} and {end:yy}";
+        "Use {id}, {id:00000}, {yyyy}, {yy}, {MM}, {dd}, {end:yyyy} or {end:yy}.";
 
     private static readonly Dictionary<string, FormatField> DateFieldsByPlaceholder = new(StringComparer.Ordinal)
     {
@@ -48,17 +48,17 @@ public sealed class NumberFormat
     public string Pattern { get; }
 
     /// <summary>
-    /// What is wrong with a format, in one line; null when each number of each period gets a text of its own.
+    /// Returns an error message if a format is malformed or could give two numbers the same text, and otherwise null.
     /// </summary>
     public static string? Validate(string? format, PeriodRule rule) => ParseCore(format, rule).Error;
 
-    /// <summary>Reads a format that was checked.</summary>
+    /// <summary>Parses a format that has passed <see cref="Validate"/>.</summary>
     public static NumberFormat Parse(string format, PeriodRule rule) =>
         ParseCore(format, rule) is { Format: { } parsed }
             ? parsed
-            : throw new ArgumentException($"'{format}' is no format.", nameof(format));
+            : throw new ArgumentException($"Invalid number format '{format}'.", nameof(format));
 
-    /// <summary>How numbers are printed that documents of one date get.</summary>
+    /// <summary>Creates the template for the numbers of a document date.</summary>
     public NumberTemplate CreateTemplateForDate(DateOnly date)
     {
         var periodStart = _periodRule.GetPeriodStartDate(date);
@@ -70,8 +70,8 @@ public sealed class NumberFormat
         );
     }
 
-    /// <summary>Reads a printed number; false when it has another form.</summary>
-    /// <param name="date">A date whose documents have such numbers; its period is the number's.</param>
+    /// <summary>Parses a formatted number. Returns false if it does not match this format.</summary>
+    /// <param name="date">A date in the number's period that matches the date fields of the text.</param>
     public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
         (date, id) = (default, 0);
@@ -97,9 +97,7 @@ public sealed class NumberFormat
             && TryBuildDateFromFields(values, out date);
     }
 
-    /// <summary>
-    /// Whether a number of this format in one period could look like one of the other format in another period.
-    /// </summary>
+    /// <summary>Returns whether this format and another one could produce the same text in different periods.</summary>
     public bool CanProduceSameTextAs(NumberFormat other)
     {
         for (var digits = _minIdDigits; digits <= MaxPaddedIdDigits + 1; digits++)
@@ -135,7 +133,8 @@ public sealed class NumberFormat
         {
             return (
                 null,
-                $"A format must be 1 to {MaxPatternLength} characters without spaces at its ends, such as INV-{{yyyy}}-{{id:00000}}."
+                $"A format must be 1 to {MaxPatternLength} characters without leading or trailing spaces, such as "
+                    + "INV-{yyyy}-{id:00000}."
             );
         }
 
@@ -150,7 +149,7 @@ public sealed class NumberFormat
         {
             if (rune == Rune.ReplacementChar)
             {
-                return false; // Half a surrogate pair would be changed on its way.
+                return false; // An unpaired surrogate cannot be encoded as UTF-8.
             }
         }
 
@@ -176,7 +175,7 @@ public sealed class NumberFormat
 
             if (end < 0)
             {
-                return "A format has a brace without its partner.";
+                return "The format has an unmatched brace. Use braces only around a field, such as {id}.";
             }
 
             var name = text[(next + 1)..end];
@@ -191,7 +190,7 @@ public sealed class NumberFormat
             {
                 if (_minIdDigits > 0)
                 {
-                    return "A format has {id} once.";
+                    return "The format has several ID fields. Use {id} once.";
                 }
 
                 (_minIdDigits, segments) = (Math.Max(1, name.Length - 3), _suffixSegments);
@@ -204,21 +203,21 @@ public sealed class NumberFormat
             }
             else
             {
-                return $"A format has no field {{{name}}}; {AllowedPlaceholdersHint}.";
+                return $"The format has an unknown field {{{name}}}. {AllowedPlaceholdersHint}";
             }
 
             index = end + 1;
         }
 
-        return _minIdDigits > 0 ? null : "A format needs {id}, the number itself, such as INV-{yyyy}-{id:00000}.";
+        return _minIdDigits > 0 ? null : "A format needs {id} for the counter, as in INV-{yyyy}-{id:00000}.";
     }
 
-    /// <summary>Numbers that start again need what tells their periods apart.</summary>
+    /// <summary>Checks that the date fields identify the period, because IDs repeat in each period.</summary>
     private string? ValidateDateFieldsForPeriodRule()
     {
         if (_periodRule.YearStartMonthDay != 101 && (HasField(FormatField.Month) || HasField(FormatField.Day)))
         {
-            return "{MM} and {dd} cannot stand beside a year that does not begin on 01-01: together they would be no date.";
+            return "{MM} and {dd} require a year that begins on 01-01. Remove them from the format.";
         }
 
         var missingField =
@@ -235,7 +234,8 @@ public sealed class NumberFormat
             : null;
         return missingField is null
             ? null
-            : $"Numbers that start again each {_periodRule.KindText} need {missingField} in their format: otherwise two would have the same text.";
+            : $"Numbers that restart each {_periodRule.KindText} need {missingField} in their format. Otherwise, two "
+                + "numbers would have the same text.";
     }
 
     private bool HasField(FormatField field) =>
@@ -254,7 +254,10 @@ public sealed class NumberFormat
             )
         );
 
-    /// <summary>The year is that of the period, which may have begun in the year before the date's.</summary>
+    /// <summary>
+    /// Returns the value of a date field. With yearly periods, the year fields describe the period, which may begin in
+    /// the calendar year before the date.
+    /// </summary>
     private int GetDateFieldValue(FormatField field, DateOnly date, DateOnly periodStart)
     {
         var (year, endYear) =
@@ -299,7 +302,8 @@ public sealed class NumberFormat
     private bool TryBuildDateFromFields(int[] values, out DateOnly date)
     {
         const int century = 2000;
-        var endYearOffset = _periodRule.Kind == PeriodKind.Year && _periodRule.YearStartMonthDay != 101 ? 1 : 0; // How far the year of its end is from that of its begin.
+        // A year that does not begin on January 1 ends in the next calendar year.
+        var endYearOffset = _periodRule.Kind == PeriodKind.Year && _periodRule.YearStartMonthDay != 101 ? 1 : 0;
         var year =
             HasField(FormatField.Year) ? values[(int)FormatField.Year]
             : HasField(FormatField.ShortYear) ? century + values[(int)FormatField.ShortYear]
@@ -320,7 +324,8 @@ public sealed class NumberFormat
     }
 
     /// <summary>
-    /// The characters of a text whose id has so many digits: each a literal, or a digit of some field.
+    /// Describes each character of a number whose ID has the given number of digits. The value is the character itself
+    /// for a literal, and otherwise the index of the digit within its field.
     /// </summary>
     private List<(FormatField Field, int Value)> GetCharacterLayout(int digits)
     {
@@ -341,7 +346,7 @@ public sealed class NumberFormat
         return cells;
     }
 
-    /// <summary>Whether two texts of one length can be equal although they are of different periods.</summary>
+    /// <summary>Returns whether two layouts of equal length can produce the same text in different periods.</summary>
     private bool CanLayoutsCollide(
         List<(FormatField Field, int Value)> cells,
         List<(FormatField Field, int Value)> otherCells
@@ -368,7 +373,8 @@ public sealed class NumberFormat
             }
         }
 
-        // Fields that stand in the same place say the same in both, and the periods would be one.
+        // In equal texts, fields at the same position have the same value. If those fields identify the period, equal
+        // texts cannot come from different periods.
         var sameYear = alignedFields.Overlaps([
             FormatField.Year,
             FormatField.ShortYear,

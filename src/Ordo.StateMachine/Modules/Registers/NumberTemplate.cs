@@ -5,14 +5,12 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// How the numbers of one date are printed: what stands before and behind the id, and how many digits it has at least.
-/// </summary>
+/// <summary>Formats the numbers of one document date as a prefix, a zero-padded ID and a suffix.</summary>
 public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int MinIdDigits, string Suffix)
 {
     private const string ZeroPadding = "000000000000000000";
 
-    /// <summary>The date as answers have it, such as 2026-12-31.</summary>
+    /// <summary>The document date in ISO 8601 format, such as 2026-12-31.</summary>
     public string DocumentDateText { get; } = DocumentDate.ToString("O", CultureInfo.InvariantCulture);
 
     public string Format(long id)
@@ -27,7 +25,7 @@ public sealed record NumberTemplate(DateOnly DocumentDate, string Prefix, int Mi
         );
     }
 
-    /// <summary>Several numbers, with a line each: no format has an end of line.</summary>
+    /// <summary>Formats a range of numbers, one per line. A format cannot contain a line break.</summary>
     public string FormatRangeAsLines(long first, long last) =>
         first == last ? Format(first) : string.Join('\n', FormatRange(first, last));
 

@@ -7,20 +7,21 @@ namespace Ordo.StateMachine;
 /// <summary>One period of a register in memory. Only <see cref="Register"/> changes it.</summary>
 internal sealed class Period(PeriodRow row)
 {
-    private const int MinRecordLogBlockBytes = 64; // Numbers that start again each day have many periods with a few.
+    // Blocks start small, because a register with daily periods has many periods with few numbers.
+    private const int MinRecordLogBlockBytes = 64;
 
     private (NumberFormat Format, NumberTemplate Template)? _cachedTemplate;
 
-    /// <summary>The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it in place.</summary>
+    /// <summary>The row. It is changed in place, together with the content hash.</summary>
     public PeriodRow Row = row;
 
-    /// <summary>All numbers that were given and are not archived.</summary>
+    /// <summary>The issued numbers that have not been archived.</summary>
     public RecordLog IssuedNumbers { get; } = new(MinRecordLogBlockBytes);
 
-    /// <summary>Those that are void, by id.</summary>
+    /// <summary>The voided numbers, sorted by ID.</summary>
     public List<VoidedNumberRow> VoidedNumbers { get; } = [];
 
-    /// <summary>What the hashes of its numbers begin with, so that a number counts for this period only.</summary>
+    /// <summary>The seed of the record hashes. It makes equal records of different periods hash differently.</summary>
     public ulong HashSeed { get; } =
         Hash64.Compute(
             BitConverter.GetBytes(row.PeriodStartDate.DayNumber),
@@ -48,7 +49,7 @@ internal sealed class Period(PeriodRow row)
         return template;
     }
 
-    /// <summary>Finds a number that was given and is not archived.</summary>
+    /// <summary>Finds an issued number that has not been archived.</summary>
     public bool TryFindRetainedNumber(long id, out IssuedNumberRow number)
     {
         var isRetained = id >= Row.FirstRetainedId && id <= Row.LastIssuedId;
@@ -58,7 +59,10 @@ internal sealed class Period(PeriodRow row)
         return isRetained;
     }
 
-    /// <summary>The place of a void number; the complement of where it would stand when it is none.</summary>
+    /// <summary>
+    /// Returns the index of a voided number. If the number is not void, returns the bitwise complement of the index at
+    /// which it would be inserted.
+    /// </summary>
     public int FindVoidedNumberIndex(long id)
     {
         var (low, high) = (0, VoidedNumbers.Count);

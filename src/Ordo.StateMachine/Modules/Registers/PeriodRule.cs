@@ -3,13 +3,13 @@ using System.Globalization;
 
 namespace Ordo.StateMachine;
 
-/// <summary>When the numbers of a register start again.</summary>
+/// <summary>How often the numbering of a register restarts.</summary>
 public enum PeriodKind
 {
     /// <summary>Never.</summary>
     None = 0,
 
-    /// <summary>Each year, which may begin on another day than the first of January.</summary>
+    /// <summary>Each year. The year may begin on a day other than January 1.</summary>
     Year = 1,
 
     /// <summary>Each month.</summary>
@@ -19,32 +19,33 @@ public enum PeriodKind
     Day = 3,
 }
 
-/// <summary>Which dates are numbered together. A period is known by its first day, and to people by its name.</summary>
-/// <param name="YearStartMonthDay">Month × 100 + day; 101 unless years begin on another day.</param>
+/// <summary>
+/// Divides dates into periods. The state identifies a period by its first day, and clients identify it by its name.
+/// </summary>
+/// <param name="YearStartMonthDay">The first day of the year, as month × 100 + day. January 1 is 101.</param>
 public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay = 101)
 {
-    /// <summary>Dates are from here on, so that two digits name a year.</summary>
+    /// <summary>The earliest valid date. All periods start in one century, so a two-digit year is unique.</summary>
     public static readonly DateOnly MinDocumentDate = new(2001, 1, 1);
 
     public static readonly DateOnly MaxDocumentDate = new(2099, 12, 31);
 
-    /// <summary>The name of the only period of a register whose numbers never start again.</summary>
+    /// <summary>The name of the only period of a register whose numbering never restarts.</summary>
     public const string NeverResettingPeriodName = "all";
 
     private const string IsoDateFormat = "yyyy-MM-dd";
 
     private const int JanuaryFirstMonthDay = 101;
 
-    /// <summary>When numbers start again, in a word: year, month or day; null for never.</summary>
+    /// <summary>The kind as "year", "month" or "day", or null if the numbering never restarts.</summary>
     public string? KindText => Kind == PeriodKind.None ? null : Kind.ToString().ToLowerInvariant();
 
-    /// <summary>The begin of a year, such as 07-01.</summary>
+    /// <summary>The first day of the year as month and day, such as 07-01.</summary>
     public string YearStartText => $"{YearStartMonthDay / 100:00}-{YearStartMonthDay % 100:00}";
 
-    /// <summary>Reads what people and programs say. What is no period, or no begin of a year, becomes a rule that its
-    /// own check refuses.</summary>
-    /// <param name="kind">Null for never.</param>
-    /// <param name="yearStart">Null for the first of January.</param>
+    /// <summary>Parses a rule. Invalid input yields a rule that <see cref="Validate"/> rejects.</summary>
+    /// <param name="kind">"year", "month" or "day", or null if the numbering never restarts.</param>
+    /// <param name="yearStart">The first day of the year, such as 07-01, or null for January 1.</param>
     public static PeriodRule Parse(string? kind, string? yearStart)
     {
         var periodKind = kind switch
@@ -63,30 +64,30 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
         return new PeriodRule(periodKind, yearStart is null ? JanuaryFirstMonthDay : monthDay);
     }
 
-    /// <summary>What is wrong, in one line; null when nothing is.</summary>
+    /// <summary>Returns an error message if the rule is invalid, and otherwise null.</summary>
     public string? Validate()
     {
         var (month, day) = (YearStartMonthDay / 100, YearStartMonthDay % 100);
         return Kind is < PeriodKind.None or > PeriodKind.Day ? "A period must be year, month or day."
             : YearStartMonthDay == 229
-                ? "A year cannot begin on the 29th of February, which most years do not have. Take 03-01 or 02-28."
+                ? "A year cannot begin on the 29th of February, which most years do not have. Use 03-01 or 02-28."
             : !TryParseDate($"2001-{month:D2}-{day:D2}", out _)
-                ? "The begin of a year must be a month and a day, such as 07-01."
+                ? "The start of the year must be a month and a day, such as 07-01."
             : YearStartMonthDay != JanuaryFirstMonthDay && Kind != PeriodKind.Year
-                ? "Only numbers that start again each year can have a begin of the year."
+                ? "The start of the year can be set only for numbers that restart each year."
             : null;
     }
 
     public static string? ValidateDate(DateOnly date) =>
         date >= MinDocumentDate && date <= MaxDocumentDate
             ? null
-            : $"A date must be {MinDocumentDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)} to {MaxDocumentDate.ToString(IsoDateFormat, CultureInfo.InvariantCulture)}.";
+            : $"A date must be {MinDocumentDate:O} to {MaxDocumentDate:O}.";
 
-    /// <summary>Reads a date such as 2026-12-31; false for any other text, and for days that do not exist.</summary>
+    /// <summary>Parses a date such as 2026-12-31. Returns false for other formats and nonexistent days.</summary>
     public static bool TryParseDate(string? text, out DateOnly date) =>
         DateOnly.TryParseExact(text, IsoDateFormat, CultureInfo.InvariantCulture, DateTimeStyles.None, out date);
 
-    /// <summary>The first day of the period that a date is in.</summary>
+    /// <summary>Returns the first day of the period that contains a date.</summary>
     public DateOnly GetPeriodStartDate(DateOnly date) =>
         Kind switch
         {
@@ -98,7 +99,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             _ => default,
         };
 
-    /// <summary>The first day of the period behind one; there is one.</summary>
+    /// <summary>Returns the first day of the following period.</summary>
     public DateOnly GetNextPeriodStartDate(DateOnly periodStart) =>
         Kind switch
         {
@@ -107,7 +108,10 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             _ => periodStart.AddYears(1),
         };
 
-    /// <summary>What people call a period: 2026 (the year it begins in), 2026-12 or 2026-12-31.</summary>
+    /// <summary>
+    /// Returns the name of a period, such as 2026, 2026-12 or 2026-12-31. A yearly period is named after the calendar
+    /// year in which it begins.
+    /// </summary>
     public string GetPeriodName(DateOnly periodStart) =>
         Kind switch
         {
@@ -117,7 +121,7 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             _ => NeverResettingPeriodName,
         };
 
-    /// <summary>Finds a period by its name; false when the register cannot have it.</summary>
+    /// <summary>Parses the name of a period. Returns false if the name is not valid for this rule.</summary>
     public bool TryParsePeriodName(string name, out DateOnly periodStart)
     {
         periodStart = default;
@@ -132,9 +136,10 @@ public readonly record struct PeriodRule(PeriodKind Kind, int YearStartMonthDay 
             PeriodKind.Month => name + "-01",
             _ => name,
         };
+        // The earliest valid date can be in a period that began in the previous year.
         if (!TryParseDate(day, out var date) || date.Year < MinDocumentDate.Year - 1 || date > MaxDocumentDate)
         {
-            return false; // The first date may be in a period that began the year before.
+            return false;
         }
 
         periodStart = GetPeriodStartDate(date);

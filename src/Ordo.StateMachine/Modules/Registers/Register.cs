@@ -6,9 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// The register of one sequence: its periods, how their numbers are printed, and which document got which.
-/// </summary>
+/// <summary>The register of one sequence, with its periods, formats and issued numbers.</summary>
 /// <param name="owner">The owner of the sequence. The register itself counts against that user.</param>
 internal sealed class Register(
     IncrementalStateHash contentHash,
@@ -21,22 +19,24 @@ internal sealed class Register(
     private readonly ByteWriter _scratch = new();
     private readonly SortedList<DateOnly, Period> _periods = [];
     private readonly List<NumberFormatRow> _formatRows = [];
-    private readonly List<NumberFormat> _parsedFormats = []; // The formats, read.
+    private readonly List<NumberFormat> _parsedFormats = []; // Has the same indexes as _formatRows.
 
     public RegisterRow Row { get; } = row;
 
     /// <summary>The periods, the earliest first.</summary>
     public IList<Period> Periods => _periods.Values;
 
-    /// <summary>The newest period in which a number was given, or the newest one; null without any.</summary>
+    /// <summary>
+    /// The latest period that has issued a number, or else the latest period. Null if no period exists.
+    /// </summary>
     public Period? LatestUsedOrNewestPeriod =>
         _periods.Values.LastOrDefault(static period => period.Row.LastIssuedId >= period.Row.StartId)
         ?? _periods.Values.LastOrDefault();
 
-    /// <summary>The formats, each from its period on.</summary>
+    /// <summary>The formats, ordered by the period in which they take effect.</summary>
     public IReadOnlyList<NumberFormatRow> FormatRows => _formatRows;
 
-    /// <summary>How many numbers it holds.</summary>
+    /// <summary>The count of issued numbers that have not been archived.</summary>
     public int RetainedNumberCount => _periods.Values.Sum(static period => period.IssuedNumbers.Count);
 
     /// <summary>
@@ -68,7 +68,7 @@ internal sealed class Register(
             : GetFormat(periodStart).CreateTemplateForDate(date);
     }
 
-    /// <summary>Begins a period, which counts from the start of the sequence unless another one is said.</summary>
+    /// <summary>Creates a period. By default, it starts at the start ID of the sequence.</summary>
     public Period CreatePeriod(DateOnly periodStart, CommandContext context, long? startId = null) =>
         AddPeriod(
             new PeriodRow(
@@ -98,11 +98,12 @@ internal sealed class Register(
         return added;
     }
 
-    /// <summary>The id given last in a period; one below its start when none was.</summary>
+    /// <summary>Returns the last issued ID of a period, or its start minus 1 if it is unused.</summary>
     public long GetLastIssuedId(Period? period) => period?.Row.LastIssuedId ?? start - 1;
 
     /// <summary>
-    /// The first period behind all that have a number which is not void: a changed format counts from there.
+    /// The first day after the last period that has a number that is not void, or the default if no period has one. A
+    /// new format takes effect on this day.
     /// </summary>
     public DateOnly NextUnusedPeriodStart =>
         _periods.Values.LastOrDefault(static period =>
@@ -112,9 +113,7 @@ internal sealed class Register(
             ? Row.PeriodRule.GetNextPeriodStartDate(last.Row.PeriodStartDate)
             : default;
 
-    /// <summary>
-    /// Has numbers printed in another way from a period on; formats that would have come later are forgotten.
-    /// </summary>
+    /// <summary>Adds a format, and discards the formats that would take effect in its period or later.</summary>
     public void SetFormatFromPeriod(NumberFormatRow next)
     {
         while (_formatRows.Count > 0 && _formatRows[^1].EffectiveFromDate >= next.EffectiveFromDate)
@@ -135,7 +134,7 @@ internal sealed class Register(
         quotas.AddUsage(QuotaResource.Registers, next.OwnerUserId, GetMemoryFootprint(next));
     }
 
-    /// <summary>Whether numbers of another format could look like some that were given.</summary>
+    /// <summary>Returns whether a new format could produce the text of a number that was already issued.</summary>
     public bool CanFormatCollideWithIssuedNumbers(string format)
     {
         var (next, unusedFrom) = (NumberFormat.Parse(format, Row.PeriodRule), NextUnusedPeriodStart);
@@ -144,7 +143,7 @@ internal sealed class Register(
             .Any(pair => pair.First.EffectiveFromDate < unusedFrom && next.CanProduceSameTextAs(pair.Second));
     }
 
-    /// <summary>Gives the next numbers of a period, which has as many, to documents of one date.</summary>
+    /// <summary>Issues the next numbers of a period. The caller must have checked for overflow and quota.</summary>
     public void IssueNumbers(
         Period period,
         long count,
@@ -170,7 +169,10 @@ internal sealed class Register(
         );
     }
 
-    /// <summary>A period without numbers goes on above one, as if all up to there were archived.</summary>
+    /// <summary>
+    /// Makes a period continue after an ID, and treats the skipped numbers as archived. If any are skipped, the period
+    /// must have no retained numbers.
+    /// </summary>
     public void SkipPastId(Period period, long id)
     {
         if (id > period.Row.LastIssuedId)
@@ -186,7 +188,7 @@ internal sealed class Register(
         }
     }
 
-    /// <summary>Adds a number behind all others of its period.</summary>
+    /// <summary>Appends the record of an issued number to its period.</summary>
     public void AddIssuedNumberRecord(Period period, ReadOnlySpan<byte> record)
     {
         contentHash.Add(IncrementalStateHash.ComputeRecordHash(record, period.HashSeed));
@@ -207,7 +209,8 @@ internal sealed class Register(
     }
 
     /// <summary>
-    /// A void number is nobody's predecessor: a date that was mistyped holds up none that comes later.
+    /// Resets the last document date to that of the last number that is not void. Voiding a number with a mistyped
+    /// future date thus stops that date from being applied to later numbers.
     /// </summary>
     public void RecomputeLastDocumentDate(Period period)
     {
@@ -236,9 +239,7 @@ internal sealed class Register(
     public void SetPeriodClosedAt(Period period, long closedAtMs) =>
         contentHash.ReplaceRecordAndUpdateHash(ref period.Row, period.Row with { ClosedAtMs = closedAtMs });
 
-    /// <summary>
-    /// Removes the first numbers of a period, those given up to a position, and gives how many that were.
-    /// </summary>
+    /// <summary>Removes the numbers of a period that were issued up to a position, and returns their count.</summary>
     public int RemoveArchivedNumbers(Period period, ulong maxPosition)
     {
         var firstRetainedId = period.Row.FirstRetainedId;
@@ -278,7 +279,7 @@ internal sealed class Register(
         return archivedCount;
     }
 
-    /// <summary>Takes a register without numbers out of the content.</summary>
+    /// <summary>Accounts for the removal of the register, which must have no retained numbers.</summary>
     public void RemoveFromContentHashAndQuotas()
     {
         foreach (var period in _periods.Values)
@@ -307,7 +308,7 @@ internal sealed class Register(
     private static QuotaUsage GetMemoryFootprint(VoidedNumberRow voidRow) =>
         RegisterFootprint.ForVoidedNumber(voidRow.RegisterName.Length, voidRow.Reason.Length);
 
-    /// <summary>Reads a number as it is printed, and a date whose documents have such numbers.</summary>
+    /// <summary>Parses a formatted number into its ID and a date in its period.</summary>
     public bool TryParseNumber(string text, out DateOnly date, out long id)
     {
         foreach (var format in _parsedFormats)
@@ -325,9 +326,7 @@ internal sealed class Register(
         return false;
     }
 
-    /// <summary>
-    /// Finds what somebody calls a number: as it is printed, or its id alone where only one period has given it.
-    /// </summary>
+    /// <summary>Finds a number by its formatted text, or by its ID if only one period has issued that ID.</summary>
     public CommandStatus FindIssuedNumber(string number, out Period? period, out long id)
     {
         period = null;

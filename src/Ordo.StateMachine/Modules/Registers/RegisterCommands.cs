@@ -9,7 +9,7 @@ namespace Ordo.StateMachine;
 /// <summary>A command on the register of a sequence.</summary>
 public abstract record RegisterCommand(string RegisterName) : Command
 {
-    /// <summary>The most numbers that one command may take: each has a line of its own.</summary>
+    /// <summary>The most numbers that one command may issue. It is low because each one needs a record.</summary>
     public const int MaxNumbersPerCommand = 1000;
 
     private const int MaxVoidReasonLength = 500;
@@ -24,10 +24,11 @@ public abstract record RegisterCommand(string RegisterName) : Command
             : $"A reason must be 1 to {MaxVoidReasonLength} characters on one line.";
 }
 
-/// <summary>Creates a sequence with a register; the same again changes nothing.</summary>
+/// <summary>Creates a sequence with a register, or confirms that it exists with the same settings.</summary>
 /// <param name="StartId">The first number of each period.</param>
-/// <param name="StartIdsByPeriodName">Periods by name that begin with another number, as counters do that come from elsewhere in the
-/// middle of a year.</param>
+/// <param name="StartIdsByPeriodName">
+/// Overrides the first number of individual periods, for example to migrate a counter in the middle of a year.
+/// </param>
 public sealed record CreateRegisterCommand(
     string RegisterName,
     string FormatPattern,
@@ -52,7 +53,7 @@ public sealed record CreateRegisterCommand(
         ?? (
             StartIdsByPeriodName is null ? null
             : StartIdsByPeriodName.Count > MaxPeriodStartIdCount
-                ? $"At most {MaxPeriodStartIdCount} periods can have a start of their own."
+                ? $"A start can be specified for at most {MaxPeriodStartIdCount} periods."
             : StartIdsByPeriodName.Select(ValidatePeriodStartId).FirstOrDefault(static error => error is not null)
         );
 
@@ -108,7 +109,8 @@ public sealed record CreateRegisterCommand(
     private string? ValidatePeriodStartId(KeyValuePair<string, long> start) =>
         PeriodRule.TryParsePeriodName(start.Key, out _)
             ? SequenceRules.ValidateStartId(start.Value)
-            : $"'{start.Key}' is no period of these numbers; such as {PeriodRule.GetPeriodName(PeriodRule.GetPeriodStartDate(new DateOnly(2026, 12, 31)))}.";
+            : $"Invalid period '{start.Key}'. Use a name such as "
+                + $"{PeriodRule.GetPeriodName(PeriodRule.GetPeriodStartDate(new DateOnly(2026, 12, 31)))}.";
 }
 
 /// <summary>Changes the format, starting with the first period after those that have valid numbers.</summary>
@@ -117,7 +119,7 @@ public sealed record SetFormatCommand(string RegisterName, string FormatPattern)
     internal static CommandDefinition<SetFormatCommand> Definition { get; } =
         new(kind: 81, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString()));
 
-    // Whether it tells the periods apart depends on the register.
+    // The period rule is not known here, so the date fields are checked when the command is applied.
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
         ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));
@@ -155,7 +157,7 @@ public sealed record IssueNumbersCommand(
         ?? (
             Count is >= 1 and <= MaxNumbersPerCommand
                 ? null
-                : $"A count must be 1 to {MaxNumbersPerCommand} where each number has a text."
+                : $"A count must be 1 to {MaxNumbersPerCommand} for formatted numbers."
         )
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
@@ -169,8 +171,8 @@ public sealed record IssueNumbersCommand(
     }
 }
 
-/// <summary>Marks a number that never became a document.</summary>
-/// <param name="FormattedNumberOrId">As it is printed, or its id where only one period has given it.</param>
+/// <summary>Voids an issued number, to record that no document uses it.</summary>
+/// <param name="FormattedNumberOrId">The formatted number, or its ID if only one period has issued that ID.</param>
 public sealed record VoidNumberCommand(string RegisterName, string FormattedNumberOrId, string Reason)
     : RegisterCommand(RegisterName)
 {
@@ -184,7 +186,7 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
         ?? (
             FormattedNumberOrId is { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 ? null
-                : "Say which number it is, such as INV-2026-00017."
+                : "The number is missing or too long. Specify a number such as INV-2026-00017."
         )
         ?? ValidateVoidReason(Reason);
 
@@ -209,7 +211,7 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
         ?? (
             PeriodName is { Length: > 0 and <= NumberFormat.MaxPatternLength }
                 ? null
-                : "Say which period, such as 2026."
+                : "The period name is missing or too long. Specify a period such as 2026."
         );
 
     internal override CommandDefinition GetDefinition() => Definition;
@@ -222,9 +224,10 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
 }
 
 /// <summary>
-/// Removes numbers that were archived: those given up to the position at which the register was read.
+/// Removes the numbers that a client has archived, which are those issued up to the position at which it read the
+/// register.
 /// </summary>
-/// <param name="PeriodName">Of one period only; empty for all.</param>
+/// <param name="PeriodName">The period to archive, or an empty string for all periods.</param>
 public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodName, ulong ArchivedUpToLogPosition)
     : RegisterCommand(RegisterName)
 {
@@ -235,7 +238,11 @@ public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodNam
 
     public override string? Validate() =>
         ResourceNameRules.Validate(RegisterName)
-        ?? (PeriodName is { Length: <= NumberFormat.MaxPatternLength } ? null : "Say which period, such as 2026.");
+        ?? (
+            PeriodName is { Length: <= NumberFormat.MaxPatternLength }
+                ? null
+                : "The period name is too long. Specify a period such as 2026."
+        );
 
     internal override CommandDefinition GetDefinition() => Definition;
 

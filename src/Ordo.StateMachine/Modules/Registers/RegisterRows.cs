@@ -4,8 +4,11 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What holds for a register as long as it lives.</summary>
-/// <param name="EnforcesDateOrder">Whether no number is dated before the one that came before it in its period.</param>
+/// <summary>The immutable settings of a register.</summary>
+/// <param name="EnforcesDateOrder">
+/// Whether document dates never decrease within a period. If so, a request with an earlier date gets the date of the
+/// previous number.
+/// </param>
 internal readonly record struct RegisterRow(string RegisterName, PeriodRule PeriodRule, bool EnforcesDateOrder)
     : IStateRecord
 {
@@ -34,7 +37,7 @@ internal readonly record struct RegisterRow(string RegisterName, PeriodRule Peri
     }
 }
 
-/// <summary>How numbers are printed from one period on, until the next format's.</summary>
+/// <summary>A format that applies from one period until the next format takes effect.</summary>
 internal readonly record struct NumberFormatRow(
     string RegisterName,
     DateOnly EffectiveFromDate,
@@ -58,12 +61,11 @@ internal readonly record struct NumberFormatRow(
         DateOnly.FromDayNumber(reader.ReadBoundedVarInt32(DateOnly.MaxValue.DayNumber));
 }
 
-/// <summary>One period: where its numbers stand.</summary>
-/// <param name="PeriodStartDate">Its first day.</param>
-/// <param name="FirstRetainedId">Numbers below this one are archived.</param>
-/// <param name="LastIssuedId">The number given last; one below the start when none was.</param>
-/// <param name="LastDocumentDate">What that one's document is dated.</param>
-/// <param name="ClosedAtMs">The clock of the member that closed it, in unix milliseconds; 0 while it is open.</param>
+/// <summary>The snapshot record of a period.</summary>
+/// <param name="FirstRetainedId">The lowest ID that has not been archived.</param>
+/// <param name="LastIssuedId">The last issued ID, or the start minus 1 if the period is unused.</param>
+/// <param name="LastDocumentDate">The earliest date that a chronological register gives to the next number.</param>
+/// <param name="ClosedAtMs">The wall clock when it was closed, in Unix milliseconds, or 0 while it is open.</param>
 internal readonly record struct PeriodRow(
     string RegisterName,
     DateOnly PeriodStartDate,
@@ -139,9 +141,10 @@ internal readonly record struct PeriodRow(
     }
 }
 
-/// <summary>A number that never became a document.</summary>
+/// <summary>The snapshot record of a voided number.</summary>
 /// <param name="VoidedAtLogPosition">
-/// When it was voided in the order: an archive that was written before must not remove it.
+/// The position of the command that voided the number. An archive that was read earlier lacks this record, and
+/// therefore must not remove it.
 /// </param>
 internal readonly record struct VoidedNumberRow(
     string RegisterName,
@@ -177,29 +180,29 @@ internal readonly record struct VoidedNumberRow(
         );
 }
 
-/// <summary>What a number was given for, kept as the very bytes that are hashed and stand in the image.</summary>
+/// <summary>The fields of an issued number, read in place from its snapshot record.</summary>
 internal readonly ref struct IssuedNumberRow
 {
-    /// <summary>Where in the order it was given.</summary>
+    /// <summary>The position of the command that issued the number.</summary>
     public ulong IssuedAtLogPosition { get; private init; }
 
-    /// <summary>What its document is dated.</summary>
     public DateOnly DocumentDate { get; private init; }
 
     /// <summary>
-    /// The clock of the member that took the request, in unix milliseconds: for people. 0 when it is forgotten.
+    /// The wall clock of the member that received the request, in Unix milliseconds, or 0 if a restore lost it.
     /// </summary>
     public long IssuedAtMs { get; private init; }
 
     /// <summary>
-    /// Whether it was given between a backup and its restore: the date only says how it is printed then.
+    /// Whether the number was issued after the backup that the cluster was restored from. Its real date is then
+    /// unknown, and <see cref="DocumentDate"/> serves only to format it.
     /// </summary>
     public bool AreDetailsLostInRestore => IssuedAtMs == 0;
 
     /// <summary>The user whose quota the number counts against, or 0.</summary>
     public ulong OwnerUserId { get; private init; }
 
-    /// <summary>Empty when there was none.</summary>
+    /// <summary>Empty if the request had no key.</summary>
     public ReadOnlySpan<byte> IdempotencyKey { get; private init; }
 
     public static void Write(

@@ -65,7 +65,8 @@ internal sealed partial class RegisterTable
 
         if (cursor.AsOfLogPosition > 0 && cursor.ArchivedNumberCount != archivedCount)
         {
-            return (CommandStatus.RegisterChanged, null); // Some of what was to come has gone.
+            // Numbers were archived after the first page, so the remaining pages could be incomplete.
+            return (CommandStatus.RegisterChanged, null);
         }
 
         var numbers = new List<IssuedNumberDescription>();
@@ -164,10 +165,11 @@ internal sealed partial class RegisterTable
     }
 }
 
-/// <summary>A register as people set it up, and where its periods stand.</summary>
-/// <param name="Formats">The formats, each with the name of the period from which on it counts; the first one counts
-/// from the beginning.</param>
-/// <param name="Periods">The earliest first.</param>
+/// <summary>The settings and periods of a register.</summary>
+/// <param name="Formats">
+/// The formats, each with the name of the period in which it takes effect. That name is empty for the first format.
+/// </param>
+/// <param name="Periods">The periods, in chronological order.</param>
 public sealed record RegisterDescription(
     PeriodRule PeriodRule,
     bool IsChronological,
@@ -175,11 +177,11 @@ public sealed record RegisterDescription(
     IReadOnlyList<PeriodDescription> Periods
 );
 
-/// <summary>One period.</summary>
-/// <param name="LastFormattedNumber">The number given last, as it is printed; null when none was.</param>
-/// <param name="FirstRetainedId">Numbers below this one are archived.</param>
-/// <param name="VoidedCount">How many of the others are void.</param>
-/// <param name="ClosedAtMs">When it was closed, in unix milliseconds; 0 while it is open.</param>
+/// <summary>The state of one period of a register.</summary>
+/// <param name="LastFormattedNumber">The last issued number, or null if the period is unused.</param>
+/// <param name="FirstRetainedId">The lowest ID that has not been archived.</param>
+/// <param name="VoidedCount">How many of the retained numbers are void.</param>
+/// <param name="ClosedAtMs">When the period was closed, in Unix milliseconds, or 0 while it is open.</param>
 public sealed record PeriodDescription(
     string Name,
     long StartId,
@@ -190,14 +192,12 @@ public sealed record PeriodDescription(
     long ClosedAtMs
 );
 
-/// <summary>One number, and what became of it.</summary>
-/// <param name="DocumentDate">What its document is dated; null where a restored cluster has forgotten it.</param>
-/// <param name="IssuedAtMs">
-/// When it was given, by the clock of a member, in unix milliseconds; 0 where that is forgotten.
-/// </param>
-/// <param name="IdempotencyKey">Empty when there was none.</param>
-/// <param name="VoidedAtMs">When it was voided; 0 when it was not.</param>
-/// <param name="VoidReason">Why; null when it was not voided.</param>
+/// <summary>One entry of a register.</summary>
+/// <param name="DocumentDate">The date of the document, or null if a restore lost it.</param>
+/// <param name="IssuedAtMs">When the number was issued, in Unix milliseconds, or 0 if a restore lost the time.</param>
+/// <param name="IdempotencyKey">The key of the request, or empty if it had no key.</param>
+/// <param name="VoidedAtMs">When the number was voided, in Unix milliseconds, or 0 if it is not void.</param>
+/// <param name="VoidReason">Why the number was voided, or null if it is not void.</param>
 public sealed record IssuedNumberDescription(
     string PeriodName,
     long Id,
@@ -209,10 +209,8 @@ public sealed record IssuedNumberDescription(
     string? VoidReason
 );
 
-/// <summary>
-/// Which numbers somebody wants to see: those of one period, of some ids, or whose documents are of some dates.
-/// </summary>
-/// <param name="FormattedNumberOrId">Only this one, as it is printed or by its id alone; empty for all.</param>
+/// <summary>Selects numbers of a register by period, ID range and date range.</summary>
+/// <param name="FormattedNumberOrId">If not empty, selects only this number, regardless of the other filters.</param>
 public sealed record RegisterQuery(
     string PeriodName = "",
     long FromId = 0,
@@ -226,15 +224,15 @@ public sealed record RegisterQuery(
         (FromDate is not { } from || date >= from) && (ToDate is not { } to || (date <= to && date != default));
 }
 
-/// <summary>Some numbers of a register, and where the next ones begin.</summary>
+/// <summary>One page of a register, and the cursor for the next page.</summary>
 public sealed record RegisterPage(IReadOnlyList<IssuedNumberDescription> Numbers, RegisterCursor NextCursor)
 {
     public bool IsLastPage => NextCursor.PeriodStartDate == DateOnly.MaxValue;
 }
 
-/// <summary>Where to go on in a register, read as it was at a position.</summary>
+/// <summary>Where a paged read continues. All pages show the register as it was at one position.</summary>
 /// <param name="ArchivedNumberCount">
-/// How many numbers had been archived then: a register from which some are removed cannot be read on.
+/// How many numbers had been archived at that position. The read cannot continue once this count has changed.
 /// </param>
 public readonly record struct RegisterCursor(
     DateOnly PeriodStartDate,

@@ -133,7 +133,7 @@ internal sealed partial class RegisterTable
         return isValid;
     }
 
-    /// <summary>Takes a number of the period loaded last.</summary>
+    /// <summary>Loads a number of the period that was loaded last.</summary>
     private bool TryLoadIssuedNumber(ReadOnlySpan<byte> record)
     {
         var isValid =
@@ -163,7 +163,7 @@ internal sealed partial class RegisterTable
         return isValid;
     }
 
-    /// <summary>All registers at one position. Rows are copies, numbers are shared.</summary>
+    /// <summary>All registers at one position. Rows are copied, and issued numbers are shared.</summary>
     private sealed class RegistersSnapshotPart : ISnapshotPart
     {
         private readonly RegisterRow[] _registers;

@@ -51,7 +51,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         registry.AddView<IRegistersView>(this);
     }
 
-    /// <summary>Returns a handler that finds the command's register first, and rejects it if there is none.</summary>
+    /// <summary>Returns a handler that rejects the command if its register does not exist.</summary>
     private Func<TCommand, CommandContext, CommandResult> OnExistingRegister<TCommand>(
         Func<Register, TCommand, CommandContext, CommandResult> execute
     )
@@ -304,7 +304,7 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                 return keyRejection;
             }
 
-            // Whoever sends the key again must not make a document of it.
+            // Mark the key as voided, so that a retry is rejected and the client does not use the number.
             var (fingerprint, first, _) = record.ReadSequenceFields();
             _sequences.StoreIdempotencyKey(sequence, number.IdempotencyKey, fingerprint.WithVoidedFlag, first, context);
         }
@@ -325,7 +325,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         return CommandResult.Ok(new VoidedNumber(id, context.WallClockMs, template));
     }
 
-    /// <summary>Whether a key still stands for a number: it may have got another one after its time was over.</summary>
+    /// <summary>
+    /// Returns whether a key record covers a number and is not marked as voided yet. The key may have expired and been
+    /// reused for another number.
+    /// </summary>
     private static bool IsNumberIssuedUnderIdempotencyKey(
         IdempotencyRecord key,
         Register register,
@@ -368,9 +371,13 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
         return CommandResult.Ok();
     }
 
-    /// <summary>Removes the numbers that were archived, and gives how many; none when one was voided after the archive
-    /// was written.</summary>
-    /// <remarks>All at once, so that nobody has half of an archive: a full register takes some 50 ms.</remarks>
+    /// <summary>
+    /// Removes archived numbers and returns their count. The command is rejected if one of them was voided after the
+    /// archive was read.
+    /// </summary>
+    /// <remarks>
+    /// One command removes all of them, so that the removal is atomic. A full register takes about 50 ms.
+    /// </remarks>
     private static CommandResult RemoveArchivedNumbers(
         Register register,
         ArchiveNumbersCommand archive,
@@ -423,8 +430,10 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
             _ => CommandResult.FromStatus(CommandStatus.RegisterNotFound),
         };
 
-    /// <summary>Has periods go on above these numbers. Those that a restored cluster has forgotten get a line without
-    /// date and key.</summary>
+    /// <summary>
+    /// Makes periods continue after the given numbers. Each number that was lost in the restore gets an entry without a
+    /// date or an idempotency key.
+    /// </summary>
     /// <remarks>Only the periods of these numbers are released. A closed period stays closed.</remarks>
     internal CommandResult AdvancePeriodsAndReleaseFences(
         Register register,
@@ -447,7 +456,8 @@ internal sealed partial class RegisterTable : StateModule, IRegistersView
                     : (date, id);
         }
 
-        // Where all is archived, so are they: else a sequence that has given very many since could never go on.
+        // If a period is completely archived, its lost numbers count as archived too. Otherwise, a period that has lost
+        // more numbers than the quota allows could never be released.
         var missing = lastUsedByPeriod.ToDictionary(
             entry => entry.Key,
             entry =>

@@ -20,9 +20,7 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
 {
     private const int MaxLastUsedNumberCount = 1000;
 
-    /// <summary>
-    /// The last number in use, as it is printed, of each period of a register that is to be released.
-    /// </summary>
+    /// <summary>The last formatted number in use in each period that is to be released.</summary>
     public IReadOnlyList<string> LastUsedNumbers { get; init; } = [];
 
     /// <summary>
@@ -59,10 +57,10 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                 ? "neverUsed applies to one sequence, and cannot be combined with other fields."
                 : null
         )
-        ?? (LastUsedId < 0 || SkipIdCount < 0 ? "An id, and a number of ids to leave out, is 0 or more." : null)
+        ?? (LastUsedId < 0 || SkipIdCount < 0 ? "The values of above and advance must be 0 or more." : null)
         ?? (
             LastUsedId > 0 && (SkipIdCount > 0 || SequenceName.Length == 0)
-                ? "An id is for one sequence, and without a number of ids to leave out."
+                ? "above applies to one sequence, and cannot be combined with advance."
                 : null
         )
         ?? (
@@ -76,7 +74,8 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
                     number is not { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 )
             )
-                ? $"Printed numbers are for one sequence, at most {MaxLastUsedNumberCount} of them, and without anything else."
+                ? "Formatted numbers apply to one sequence, and cannot be combined with other fields. Specify at most "
+                    + $"{MaxLastUsedNumberCount} numbers of 1 to {2 * NumberFormat.MaxPatternLength} characters."
                 : null
         );
 

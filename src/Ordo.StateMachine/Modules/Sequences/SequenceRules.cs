@@ -1,9 +1,9 @@
 namespace Ordo.StateMachine;
 
-/// <summary>Which numbers a sequence accepts. A check gives one line that says what is wrong, or null.</summary>
+/// <summary>The limits of sequences. Each check returns an error message, or null.</summary>
 public static class SequenceRules
 {
-    /// <summary>The most ids one command may take: a bound on what one mistaken request can burn.</summary>
+    /// <summary>The most IDs that one command may issue. This limits how many a mistaken request can waste.</summary>
     public const int MaxIdsPerCommand = 100_000;
 
     public const long MaxStep = 1_000_000_000;

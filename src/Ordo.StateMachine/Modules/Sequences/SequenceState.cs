@@ -4,7 +4,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>One sequence. Before its first id is given, the last one is start − step.</summary>
+/// <summary>The state of a sequence. Until it issues an ID, its last ID is the start minus the step.</summary>
 public readonly record struct SequenceState(
     string Name,
     long StartId,
@@ -25,32 +25,26 @@ public readonly record struct SequenceState(
     public static SequenceState Create(string name, long start, long step, long keyRetentionMs) =>
         new(name, start, step, start - step, keyRetentionMs);
 
-    /// <summary>The id that comes next; 2⁶³ − 1 when none does.</summary>
+    /// <summary>The next ID, or <see cref="long.MaxValue"/> if the sequence is exhausted.</summary>
     internal long NextId => LastId > long.MaxValue - Step ? long.MaxValue : LastId + Step;
 
-    /// <summary>
-    /// The sequence after <paramref name="count"/> more ids; false, and no change, when they would pass 2⁶³ − 1.
-    /// </summary>
+    /// <summary>Computes the state after issuing more IDs. Returns false if they would overflow.</summary>
     internal bool TryAdvance(int count, out SequenceState next)
     {
-        var distance = count * Step; // At most 10⁵ · 10⁹: no overflow.
+        var distance = count * Step; // This is at most 10⁵ × 10⁹, so it cannot overflow.
         var exhausted = LastId > long.MaxValue - distance;
         next = exhausted ? this : this with { LastId = LastId + distance };
         return !exhausted;
     }
 
-    /// <summary>
-    /// The sequence with its next id above this one; false, and no change, when there is none below 2⁶³.
-    /// </summary>
+    /// <summary>Computes a state whose next ID is above the given one. Returns false if no ID would remain.</summary>
     internal bool TrySkipPastId(long id, out SequenceState next)
     {
         var steps = id <= LastId ? 0 : (((Int128)id - LastId) + Step - 1) / Step;
         return TrySkipIds(steps, out next);
     }
 
-    /// <summary>
-    /// The sequence without so many of its next ids; false, and no change, when there are not as many and one more.
-    /// </summary>
+    /// <summary>Computes the state after skipping IDs. Returns false if no ID would remain.</summary>
     internal bool TrySkipIds(Int128 count, out SequenceState next)
     {
         var last = LastId + (count * Step);

@@ -168,7 +168,7 @@ internal sealed partial class SequenceTable
     {
         if (release.LastUsedId > 0)
         {
-            // A printed number may consist of digits only.
+            // A formatted number may consist of digits only.
             return Registers.AdvancePeriodsAndReleaseFences(
                 register,
                 [release.LastUsedId.ToString(CultureInfo.InvariantCulture)],
@@ -178,7 +178,8 @@ internal sealed partial class SequenceTable
 
         if (release.SkipIdCount > 0)
         {
-            return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired); // A register accounts for every number, so it cannot skip any.
+            // A register accounts for every number, so it cannot skip any.
+            return CommandResult.FromStatus(CommandStatus.FormattedNumberRequired);
         }
 
         if (release.AllowNewNamesOrPeriods)
@@ -226,7 +227,7 @@ internal sealed partial class SequenceTable
                 return rejection;
             }
 
-            // It gets the settings of a sequence that its first request created.
+            // The original settings are unknown, so assume those of an implicitly created sequence.
             var sequence = Create(name, start: 1, step: 1, IdempotencyKeyRules.DefaultRetentionMs, context, out _);
             var assumedSettingsBackupMs = RestoreFences.FindEffectiveFence(name) is { IsActive: true } fence
                 ? Math.Max(fence.BackupTimeMs, 1)

@@ -194,9 +194,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         _quotas.CheckQuota(QuotaResource.Sequences, context.User, SequenceFootprint.ForSequence(nameLength));
 
     /// <summary>Creates a sequence that does not exist. The caller has checked the quota.</summary>
-    /// <param name="removedNextId">
-    /// With which id one of this name would have gone on that was removed; 0 when none was.
-    /// </param>
+    /// <param name="removedNextId">The next ID of a removed sequence that had this name, or 0.</param>
     internal Sequence Create(
         string name,
         long start,
@@ -474,7 +472,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
         return expiresAtMs;
     }
 
-    /// <summary>Remembers a name as removed; false when it does not fit behind the others.</summary>
+    /// <summary>Records a removed name. Returns false if it is a duplicate or out of order.</summary>
     private bool TryAddTombstone(in TombstoneRow row)
     {
         var added = _tombstones.TryAdd(row);
@@ -526,7 +524,7 @@ internal sealed partial class SequenceTable(ModuleServices services) : StateModu
     }
 }
 
-/// <summary>One sequence in memory: its row, and its keys once it has some.</summary>
+/// <summary>One sequence in memory, with its idempotency keys and its register.</summary>
 internal sealed class Sequence(SequenceState row)
 {
     /// <summary>The row. It is changed in place, together with the content hash.</summary>

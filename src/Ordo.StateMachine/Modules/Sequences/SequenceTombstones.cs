@@ -25,7 +25,7 @@ internal sealed class SequenceTombstones
         return found;
     }
 
-    /// <summary>Adds a name; false when it is there, or was not removed later than all others.</summary>
+    /// <summary>Adds a name. Returns false if it is a duplicate, or was not removed after all other names.</summary>
     public bool TryAdd(in TombstoneRow row)
     {
         if (row.RemovedAtLogPosition <= _lastRemovalLogPosition || _byName.ContainsKey(row.SequenceName))
@@ -61,10 +61,10 @@ internal sealed class SequenceTombstones
     }
 
     /// <summary>
-    /// Forgets the oldest name of the user who has removed the most, and returns it. There must be one.
+    /// Evicts and returns the oldest name of the user who has removed the most. The table must not be empty.
     /// </summary>
     /// <remarks>
-    /// A forgotten name starts at 1 again, so one user must not be able to push out the names of others.
+    /// A sequence with an evicted name starts at 1 again, so one user must not be able to evict the names of others.
     /// </remarks>
     public TombstoneRow EvictOne()
     {
@@ -89,9 +89,7 @@ internal sealed class TombstonesSnapshotPart(TombstoneRow[] rows) : ISnapshotPar
     }
 }
 
-/// <summary>
-/// A name that was removed: at which position, and the id with which its sequence would have gone on.
-/// </summary>
+/// <summary>The snapshot record of a removed sequence, with the ID that it would have issued next.</summary>
 internal readonly record struct TombstoneRow(
     ulong RemovedAtLogPosition,
     string SequenceName,

@@ -2,10 +2,10 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The sequences and their keys at one position. Rows are copies, keys are shared.</summary>
+/// <summary>The sequences and their keys at one position. Rows are copied, and keys are shared.</summary>
 internal sealed class SequencesSnapshotPart(SequencesSnapshotPart.SequenceSnapshotEntry[] rows) : ISnapshotPart
 {
-    /// <summary>Writes each sequence, by name, and behind it its keys in the order in which they expire.</summary>
+    /// <summary>Writes the sequences in name order. Each one is followed by its keys in expiry order.</summary>
     public void WriteTo(StateSnapshotWriter writer)
     {
         Array.Sort(rows, static (x, y) => string.CompareOrdinal(x.Sequence.Name, y.Sequence.Name));

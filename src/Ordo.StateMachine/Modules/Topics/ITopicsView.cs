@@ -24,7 +24,7 @@ public interface ITopicsView
     /// <summary>Reads from a cursor. Returns null if the cursor is exactly at the end of the topic.</summary>
     TopicPage? ReadPage(string name, TopicCursor cursor, int limit = TopicRules.MaxPageMessages);
 
-    /// <summary>Returns the checkpoint of an offset, or the newest one if the offset is 0. Null if there is none.</summary>
+    /// <summary>Returns the checkpoint at an offset, or null. The offset 0 selects the newest checkpoint.</summary>
     TopicCheckpoint? FindCheckpoint(string name, long offset = 0);
 }
 

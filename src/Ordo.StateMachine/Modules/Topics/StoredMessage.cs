@@ -4,9 +4,9 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>One message as it is kept. Its data shares the state's memory, which does not change.</summary>
-/// <param name="PublishedAtMs">For people: the clock of the member that took it, in unix milliseconds.</param>
-/// <param name="IsSkippedByReplicas">Whether replicas are to leave it out (INVARIANTS 21).</param>
+/// <summary>A stored message. Its data refers to immutable memory of the state, so any thread may read it.</summary>
+/// <param name="PublishedAtMs">The wall clock of the member that received it, in Unix milliseconds.</param>
+/// <param name="IsSkippedByReplicas">Whether an admin has marked the message so that replicas do not apply it.</param>
 public readonly record struct StoredMessage(
     long Offset,
     long PublishedAtMs,
@@ -15,10 +15,10 @@ public readonly record struct StoredMessage(
     bool IsSkippedByReplicas
 )
 {
-    /// <summary>What a record takes at most besides type and data: kind, offset, two times and owner.</summary>
+    /// <summary>The maximum encoded size of the kind, offset, two times and owner of a record.</summary>
     internal const int MaxHeaderBytes = 1 + 9 + 7 + 7 + 8;
 
-    /// <summary>Writes a record: kind, offset, the member's clock, the ordered time, owner, type and data.</summary>
+    /// <summary>Writes the kind, offset, wall clock, cluster time, owner, content type and data.</summary>
     internal static void WriteRecord(
         ByteWriter writer,
         long offset,
@@ -55,7 +55,7 @@ public readonly record struct StoredMessage(
         );
     }
 
-    /// <summary>When a message was ordered.</summary>
+    /// <summary>Returns the cluster time at which a message was published.</summary>
     internal static long ReadClusterTimeMs(ReadOnlySpan<byte> record)
     {
         var fields = CreateFieldReader(record);
@@ -74,7 +74,7 @@ public readonly record struct StoredMessage(
         return fields.ReadVarUInt64();
     }
 
-    /// <summary>The offset of a record out of an image; 0 when it is no message.</summary>
+    /// <summary>Returns the offset of a snapshot record, or 0 if the record is not a valid message.</summary>
     internal static long ReadOffsetOrZeroIfInvalid(ReadOnlySpan<byte> record)
     {
         var fields = CreateFieldReader(record);

@@ -7,15 +7,15 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>One topic in memory, with all that belongs to it. Only <see cref="TopicTable"/> changes it.</summary>
+/// <summary>One topic in memory. Only <see cref="TopicTable"/> changes it.</summary>
 internal sealed class Topic(TopicRow row)
 {
-    /// <summary>The row; <see cref="IncrementalStateHash.ReplaceRecordAndUpdateHash"/> changes it in place.</summary>
+    /// <summary>The row. It is changed in place, together with the content hash.</summary>
     public TopicRow Row = row;
 
     public RecordLog Messages { get; } = new();
 
-    /// <summary>Its consumers, by name.</summary>
+    /// <summary>The consumers, by name.</summary>
     public SortedDictionary<string, ConsumerState> Consumers { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
@@ -23,38 +23,42 @@ internal sealed class Topic(TopicRow row)
     /// </summary>
     public Dictionary<ulong, long> SizeBytesByOwnerUserId { get; } = [];
 
-    /// <summary>The offsets that replicas leave out.</summary>
+    /// <summary>The offsets of the messages that replicas must not apply.</summary>
     public SortedSet<long> SkippedOffsets { get; } = [];
 
-    /// <summary>The last two checkpoints at most, the older one first.</summary>
+    /// <summary>Up to two of the most recent checkpoints, the older one first.</summary>
     public List<Checkpoint> Checkpoints { get; } = [];
 
-    /// <summary>A checkpoint whose parts are coming.</summary>
+    /// <summary>The checkpoint that is being uploaded and has not been sealed yet, or null.</summary>
     public Checkpoint? UploadingCheckpoint { get; set; }
 
     public IdempotencyKeyTable? IdempotencyKeys { get; private set; }
 
-    /// <summary>When the first message goes by its age; null when none does.</summary>
+    /// <summary>When the oldest message expires, or null if no message can be trimmed because of its age.</summary>
     public ExpiryQueueEntry? NextMessageExpiry { get; set; }
 
-    /// <summary>What the hashes of its records begin with, so that a record counts for this topic only.</summary>
+    /// <summary>The seed of the record hashes. It makes equal records of different topics hash differently.</summary>
     public ulong HashSeed { get; } = IdempotencyKeyTable.ComputeHashSeed(GetIdempotencyScopeName(row.Name));
 
     /// <summary>
-    /// The sum of the hashes of all that belongs to it, but for its row and its keys: what goes when it is removed.
+    /// The sum of the hashes of the topic's records, except for its row and its idempotency keys. Removing the topic
+    /// subtracts it from the content hash.
     /// </summary>
     public ulong RecordHashSum { get; set; }
 
-    /// <summary>The offset given last; 0 when none was.</summary>
+    /// <summary>The offset of the last published message, or 0 if nothing has been published.</summary>
     public long LastOffset => Messages.NextOffset - 1;
 
-    /// <summary>What it takes of the room of all topics, in bytes.</summary>
+    /// <summary>The size of the messages and checkpoints, which counts against the quota of all topics.</summary>
     public long SizeBytes =>
         Messages.SizeBytes
         + Checkpoints.Sum(static checkpoint => checkpoint.SizeBytes)
         + (UploadingCheckpoint?.SizeBytes ?? 0);
 
-    /// <summary>Messages behind this one stay, whatever the limits say (INVARIANTS 20).</summary>
+    /// <summary>
+    /// The highest offset that may be trimmed. A replica that starts from the older checkpoint needs all later
+    /// messages, so they are kept regardless of retention and quotas.
+    /// </summary>
     public long MaxTrimmableOffset =>
         Checkpoints.Count > 0 ? Checkpoints[0].LastCoveredOffset
         : Row.Retention.RequireCheckpoint ? 0
@@ -63,7 +67,7 @@ internal sealed class Topic(TopicRow row)
     public IdempotencyKeyTable GetOrCreateIdempotencyKeys() =>
         IdempotencyKeys ??= new IdempotencyKeyTable(GetIdempotencyScopeName(Row.Name));
 
-    /// <summary>The owner of its keys: no sequence has such a name.</summary>
+    /// <summary>Adds a slash, which no name can contain, so that the scope differs from that of a sequence.</summary>
     private static string GetIdempotencyScopeName(string name) => "/" + name;
 }
 
@@ -73,27 +77,27 @@ internal sealed class Topic(TopicRow row)
 internal readonly record struct ConsumerState(long NextOffset, ulong OwnerUserId);
 
 /// <summary>
-/// A state of a user's, which stands for all messages up to <see cref="LastCoveredOffset"/>; 0 while its parts are coming.
+/// An application's state after all messages up to <see cref="LastCoveredOffset"/>. That offset is 0 until the
+/// checkpoint is sealed.
 /// </summary>
 internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
 {
-    /// <summary>What stands before the data of a part: kind, upload, number and owner.</summary>
+    /// <summary>The size of the kind, upload ID, part index and owner that precede the data of a part.</summary>
     public const int PartHeaderBytes = OwnerUserIdByteOffset + sizeof(ulong);
 
     private const int OwnerUserIdByteOffset = 1 + sizeof(ulong) + sizeof(uint);
 
-    /// <summary>Its parts in their order, as records.</summary>
+    /// <summary>The snapshot records of the parts, in order.</summary>
     public List<byte[]> PartRecords { get; init; } = [];
 
     public long SizeBytes { get; private set; }
 
-    /// <summary>The sum of the hashes of its parts.</summary>
     public ulong PartHashSum { get; private set; }
 
     public IEnumerable<ReadOnlyMemory<byte>> PartPayloads =>
         PartRecords.Select(static record => (ReadOnlyMemory<byte>)record.AsMemory(PartHeaderBytes));
 
-    /// <summary>Adds a part, and gives its hash.</summary>
+    /// <summary>Adds a part and returns its hash.</summary>
     public ulong AddPart(byte[] record, ulong seed)
     {
         var hash = IncrementalStateHash.ComputeRecordHash(record, seed);
@@ -129,7 +133,7 @@ internal sealed record Checkpoint(ulong UploadId, long LastCoveredOffset)
 /// The snapshot record of a topic. Its ID comes from <see cref="TopicIds"/>.
 /// </summary>
 /// <param name="FirstRetainedOffset">
-/// The first message that is kept, or the next one that comes: a publication alone does not change it.
+/// The offset of the oldest message, or of the next message if the topic is empty. Only trimming changes it.
 /// </param>
 internal readonly record struct TopicRow(
     string Name,

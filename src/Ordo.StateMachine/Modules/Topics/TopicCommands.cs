@@ -6,7 +6,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>What a message says, and of which type that is (RFC 9110, section 8.3); empty when nobody said.</summary>
+/// <summary>The data of a message and its media type (RFC 9110, section 8.3), which is empty if unspecified.</summary>
 public readonly record struct MessageContent(ReadOnlyMemory<byte> Data, string ContentType = "");
 
 /// <summary>A command on one topic.</summary>
@@ -43,7 +43,7 @@ public sealed record PublishCommand(
         ?? (
             Messages.Count is >= 1 and <= TopicRules.MaxMessagesPerPublish
                 ? null
-                : $"Messages must be published 1 to {TopicRules.MaxMessagesPerPublish} at once, not {Messages.Count}."
+                : $"A batch must have 1 to {TopicRules.MaxMessagesPerPublish} messages, not {Messages.Count}."
         )
         ?? (ExpectedOffset is { } expected ? TopicRules.ValidateOffset(expected) : null)
         ?? ValidateMessages();
@@ -102,7 +102,7 @@ public sealed record PublishCommand(
 
         return bytes <= TopicRules.MaxMessageBytes + 1000
             ? null
-            : $"Messages that are published at once must be at most {TopicRules.MaxMessageBytes} bytes together.";
+            : $"The messages of a batch must be at most {TopicRules.MaxMessageBytes} bytes in total, not {bytes}.";
     }
 }
 
@@ -208,7 +208,7 @@ public sealed record SetConsumerOffsetCommand(
 }
 
 /// <summary>Marks a message that replicas cannot apply, so that they continue after it.</summary>
-/// <param name="TopicId">The topic that the offset is of; 0 for whichever has the name.</param>
+/// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
 public sealed record SkipMessageCommand(string TopicName, long Offset, ulong TopicId = 0) : TopicCommand(TopicName)
 {
     internal static CommandDefinition<SkipMessageCommand> Definition { get; } =
@@ -288,7 +288,7 @@ public sealed record SealCheckpointCommand(
 
     public override string? Validate() =>
         TopicRules.ValidateName(TopicName)
-        ?? (PartCount >= 1 ? null : "A checkpoint must have a part.")
+        ?? (PartCount >= 1 ? null : "A checkpoint must have at least one part.")
         ?? TopicRules.ValidateOffset(LastCoveredOffset);
 
     internal override CommandDefinition GetDefinition() => Definition;

@@ -3,14 +3,14 @@ using System.Collections.Generic;
 
 namespace Ordo.StateMachine;
 
-/// <summary>A topic as it stands.</summary>
-/// <param name="Id">New when a topic of the same name is created again.</param>
-/// <param name="FirstRetainedOffset">The offset of the first message that is kept; one behind the last when there is none.</param>
-/// <param name="LastOffset">The offset given last; 0 when none was.</param>
-/// <param name="SizeBytes">What it takes of the room of all topics.</param>
-/// <param name="CheckpointOffset">
-/// The offset up to which the newest checkpoint stands for all messages; 0 when there is none.
+/// <summary>The current state of a topic.</summary>
+/// <param name="Id">The topic ID, which changes when the topic is recreated or restored.</param>
+/// <param name="FirstRetainedOffset">
+/// The offset of the oldest message, or of the next one if the topic is empty.
 /// </param>
+/// <param name="LastOffset">The offset of the last published message, or 0 if nothing has been published.</param>
+/// <param name="SizeBytes">The size of the messages and checkpoints.</param>
+/// <param name="CheckpointOffset">The last offset that the newest checkpoint covers, or 0 without a checkpoint.</param>
 public sealed record TopicDescription(
     string Name,
     ulong Id,
@@ -22,27 +22,28 @@ public sealed record TopicDescription(
     IReadOnlyDictionary<string, long> NextOffsetByConsumer
 );
 
-/// <summary>Where a reader goes on (INVARIANTS 19).</summary>
-/// <param name="TopicId">The topic that the offset belongs to; 0 for whichever has the name.</param>
-/// <param name="NextOffset">The offset; 0 for the first message that is kept.</param>
+/// <summary>Where a read continues. The topic ID lets the read detect that the topic was replaced.</summary>
+/// <param name="TopicId">The ID of the topic that the offset belongs to, or 0 for whichever topic has the name.</param>
+/// <param name="NextOffset">The offset to read next, or 0 for the oldest retained message.</param>
 public readonly record struct TopicCursor(ulong TopicId, long NextOffset)
 {
     /// <summary>Whether this is the start of whichever topic has the name, even of one that is created later.</summary>
     public bool IsAtStartWithoutTopicId => TopicId == 0 && NextOffset <= 1;
 }
 
-/// <summary>What a read of a topic found: messages in a row, or why there are none.</summary>
+/// <summary>The result of reading a topic, which is either consecutive messages or an error.</summary>
 public sealed record TopicPage(TopicPageKind Kind, ulong TopicId, IReadOnlyList<StoredMessage> Messages)
 {
     /// <summary>
-    /// Where to go on. When the history is gone: behind the newest checkpoint, or at the first message that is kept.
+    /// The cursor for the next read. If the offset was out of range, it points after the newest checkpoint, or at the
+    /// oldest retained message.
     /// </summary>
     public TopicCursor NextCursor { get; init; }
 
-    /// <summary>When the history is gone: the offset of the newest checkpoint; 0 when there is none.</summary>
+    /// <summary>If the offset was out of range, the offset of the newest checkpoint, or 0 without one.</summary>
     public long CheckpointOffset { get; init; }
 
-    /// <summary>When the history is gone: what is wrong with the cursor.</summary>
+    /// <summary>If the offset was out of range, the reason.</summary>
     public CursorError CursorError { get; init; }
 }
 
@@ -57,11 +58,12 @@ public enum CursorError
     /// <summary>The cursor has another topic ID, because the topic was recreated or restored.</summary>
     TopicIdMismatch,
 
-    /// <summary>The cursor is past messages that do not exist. Waiting there would skip them.</summary>
+    /// <summary>The cursor is beyond the end of the topic. Waiting there would skip the messages before it.</summary>
     BeyondEnd,
 
     /// <summary>
-    /// A consumer that the topic does not know has sent a plain offset, which may be from its predecessor.
+    /// An unknown consumer has sent an offset without a topic ID. The offset may belong to an earlier topic with the
+    /// same name.
     /// </summary>
     UnknownConsumer,
 }
@@ -77,5 +79,5 @@ public enum TopicPageKind
     OffsetOutOfRange,
 }
 
-/// <summary>A checkpoint to load, in its parts.</summary>
+/// <summary>A sealed checkpoint. Its data is the concatenation of the parts.</summary>
 public sealed record TopicCheckpoint(ulong TopicId, long LastCoveredOffset, IReadOnlyList<ReadOnlyMemory<byte>> Parts);

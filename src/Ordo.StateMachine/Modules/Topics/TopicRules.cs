@@ -2,21 +2,16 @@ using System;
 
 namespace Ordo.StateMachine;
 
-/// <summary>
-/// What topics, messages and checkpoints may be. A check gives one line that says what is wrong, or null.
-/// </summary>
+/// <summary>The limits of topics, messages and checkpoints. Each check returns an error message, or null.</summary>
 public static class TopicRules
 {
-    /// <summary>The longest message, in bytes: with its type and its key it fits into one command.</summary>
+    /// <summary>The maximum size of a message. It leaves space in the command for a content type and a key.</summary>
     public const int MaxMessageBytes = 1_000_000;
 
-    /// <summary>The most messages that are published at once.</summary>
     public const int MaxMessagesPerPublish = 1000;
 
-    /// <summary>The longest checkpoint, in bytes.</summary>
     public const int MaxCheckpointBytes = 64 * 1024 * 1024;
 
-    /// <summary>The longest part in which a checkpoint comes, in bytes.</summary>
     public const int MaxCheckpointPartBytes = 512 * 1024;
 
     /// <summary>The maximum number of messages that one read returns.</summary>
@@ -31,7 +26,7 @@ public static class TopicRules
     public static string? ValidateContentType(string? type) =>
         type is { Length: <= MaxContentTypeLength } && !type.AsSpan().ContainsAnyExceptInRange(' ', '~')
             ? null
-            : "A message's type must be at most 200 visible ASCII characters, such as text/plain.";
+            : "A content type must be at most 200 visible ASCII characters, such as text/plain.";
 
     public static string? ValidateMessageSize(long bytes) =>
         bytes <= MaxMessageBytes ? null : $"A message must be at most {MaxMessageBytes} bytes, not {bytes}.";
@@ -43,11 +38,9 @@ public static class TopicRules
         type.Length <= MaxContentTypeLength && !type.ContainsAnyExceptInRange((byte)' ', (byte)'~');
 }
 
-/// <summary>What lets a topic's oldest messages go: too many, too many bytes, too old. 0 is no limit.</summary>
-/// <remarks>
-/// A message goes when a newer one comes or its time is over, never one that the older of two checkpoints leaves out.
-/// </remarks>
-/// <param name="RequireCheckpoint">Whether none goes before a checkpoint covers it, also before there is one.</param>
+/// <summary>The limits beyond which the oldest messages of a topic are trimmed. 0 means no limit.</summary>
+/// <remarks>If the topic has checkpoints, only messages that the oldest one covers are trimmed.</remarks>
+/// <param name="RequireCheckpoint">Whether all messages are kept until the topic has a checkpoint.</param>
 public readonly record struct TopicRetention(
     long MaxMessages = 0,
     long MaxBytes = 0,
@@ -58,5 +51,6 @@ public readonly record struct TopicRetention(
     public string? Validate() =>
         MaxMessages >= 0 && MaxBytes >= 0 && MaxAgeMs is >= 0 and <= CommandCodec.MaxUnixTimeMs
             ? null
-            : "A topic's limits must be 0 (none) or more: messages, bytes, and an age in milliseconds.";
+            : "The retention limits for messages, bytes and age must be 0 or more, and the age must be at most "
+                + $"{CommandCodec.MaxUnixTimeMs} milliseconds. Use 0 for no limit.";
 }

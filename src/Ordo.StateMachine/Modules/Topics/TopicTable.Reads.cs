@@ -9,7 +9,8 @@ namespace Ordo.StateMachine;
 // The reads of topics, and their snapshot section.
 internal sealed partial class TopicTable
 {
-    private const int MaxPageBytes = 256 * 1024; // Enough for one efficient write, and little for a reader that pauses.
+    // A page is large enough for an efficient network write, but a stalled reader holds little memory.
+    private const int MaxPageBytes = 256 * 1024;
 
     private Topic? _lastLoadedTopic;
 

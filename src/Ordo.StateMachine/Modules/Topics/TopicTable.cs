@@ -18,8 +18,12 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     private const int CheckpointQuotaOveragePercent = 25;
 
     private readonly SortedNameMap<Topic> _topics = new();
-    private readonly SortedSet<ExpiryQueueEntry> _messageExpiryQueue = []; // Topics whose first message goes by its age, the next one first.
-    private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal); // Topics whose first message may go to make room.
+
+    /// <summary>The topics whose oldest message will expire, ordered by that time.</summary>
+    private readonly SortedSet<ExpiryQueueEntry> _messageExpiryQueue = [];
+
+    /// <summary>The topics whose oldest message is covered by a checkpoint, and may be trimmed to free quota.</summary>
+    private readonly SortedSet<string> _trimmableTopicNames = new(StringComparer.Ordinal);
     private readonly ByteWriter _scratch = new();
     private readonly IncrementalStateHash _contentHash = services.ContentHash;
     private readonly StateLimits _limits = services.Limits;
@@ -135,7 +139,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         var excess = CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages;
         if (excess > 0 || topic.Messages.Count == request.MessageCount)
         {
-            TrimMessages(topic, excess); // Otherwise the first message is the one that it was.
+            // This also schedules the expiry of the oldest message, which is new if the topic was empty.
+            TrimMessages(topic, excess);
         }
 
         var keyExpiresAtMs = StoreIdempotencyKey(topic, request.IdempotencyKey, digest, first, context);
@@ -584,7 +589,8 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         );
         if (topic.Checkpoints.Count > 0)
         {
-            TrimMessages(topic, excess); // A checkpoint covers them, so they may be trimmed even if the command is rejected.
+            // A checkpoint covers these messages, so they may be trimmed even if the command is rejected.
+            TrimMessages(topic, excess);
             return TrimToFitQuota(topic, bytes, context);
         }
 

@@ -4,12 +4,14 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>The topics at one position, by name. Rows are copies; messages, keys and checkpoints are shared.</summary>
+/// <summary>
+/// The topics at one position, in name order. Rows are copied, and messages, keys and checkpoints are shared.
+/// </summary>
 internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEntry> rows) : ISnapshotPart
 {
     private readonly ByteWriter _scratch = new();
 
-    /// <summary>Writes each topic, and behind it all that belongs to it.</summary>
+    /// <summary>Writes each topic, followed by its records.</summary>
     public void WriteTo(StateSnapshotWriter writer)
     {
         foreach (var row in rows)
@@ -74,7 +76,7 @@ internal sealed class TopicsSnapshotPart(List<TopicsSnapshotPart.TopicSnapshotEn
         }
     }
 
-    /// <summary>One topic; the checkpoint that is not sealed comes last.</summary>
+    /// <summary>The captured records of one topic. An unsealed checkpoint comes after the sealed ones.</summary>
     internal sealed record TopicSnapshotEntry(
         TopicRow Topic,
         ulong HashSeed,

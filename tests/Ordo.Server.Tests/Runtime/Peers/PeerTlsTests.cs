@@ -33,7 +33,7 @@ public sealed class PeerTlsTests
     {
         var dialer = IssueMemberCertificates(ClusterCaCertificate, "ordo1", Now.AddDays(1));
         Assert.Equal(
-            "its certificate is for another name than ordo2.",
+            "its certificate is not valid for the host name ordo2.",
             (
                 await PerformMutualTlsHandshakeAsync(
                     IssueMemberCertificates(ClusterCaCertificate, "ordo3", Now.AddDays(1)),
@@ -51,7 +51,7 @@ public sealed class PeerTlsTests
             ).Error
         );
         Assert.Equal(
-            "its certificate is not of this cluster's authority (tls:ca).",
+            "its certificate was not issued by this cluster's CA (tls:ca).",
             (
                 await PerformMutualTlsHandshakeAsync(
                     IssueMemberCertificates(CreateCa("CN=theirs"), ServerHostName, Now.AddDays(1)),
