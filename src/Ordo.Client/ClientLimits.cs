@@ -16,6 +16,7 @@ internal static class ClientLimits
     private const int MaxContentTypeLength = 200;
     private const int MaxNameLength = 200;
     private const int MaxIdempotencyKeyLength = 200;
+    private const int MinTokenLength = 20;
     private const int MaxIdsPerRequest = 100_000;
     private const long MaxSequenceStep = 1_000_000_000;
     private static readonly DateOnly MinDocumentDate = new(2001, 1, 1);
@@ -163,13 +164,23 @@ internal static class ClientLimits
         }
     }
 
-    public static void CheckOffset(long offset, long min)
+    public static void CheckOffset(long offset, long min, string paramName)
     {
         if (offset < min)
         {
-            throw new ArgumentOutOfRangeException(
-                nameof(offset),
-                $"Invalid offset {offset}. Use {min} to {long.MaxValue}."
+            throw new ArgumentOutOfRangeException(paramName, $"Invalid offset {offset}. Use {min} to {long.MaxValue}.");
+        }
+    }
+
+    /// <summary>Applies the rule for a configured token. The cluster cannot, because it receives only a hash.</summary>
+    public static void CheckToken(string token)
+    {
+        ArgumentException.ThrowIfNullOrWhiteSpace(token);
+        if (token.Length < MinTokenLength)
+        {
+            throw new ArgumentException(
+                $"The token is shorter than {MinTokenLength} characters. Use OrdoAdmin.GenerateToken().",
+                nameof(token)
             );
         }
     }

@@ -53,6 +53,7 @@ public sealed class Member
     private LogIndex _savedSnapshotIndex;
     private bool _isDraining;
     private LogIndex? _finalSnapshotIndex; // What a snapshot must cover before the member stops.
+    private bool _hasFinalSnapshotFailed;
 
     /// <summary>
     /// Creates a member from its recovered state. The new incarnation must already be durable, so that no command
@@ -170,7 +171,7 @@ public sealed class Member
             _proposedFeatureLevel = 0; // That proposal may have been dropped with the others.
         }
 
-        _proposals.HandleResendAndDeadlineTimeouts(Now, _effects);
+        _proposals.HandleResendAndDeadlineTimeouts(Now, LogBackend.Health.Outage, _effects);
         _reads.HandleBarrierAndDeadlineTimeouts(Now, _effects);
         if (LogBackend.ShouldPublishStatus)
         {
@@ -188,9 +189,9 @@ public sealed class Member
     {
         get
         {
-            if (_savedSnapshotIndex >= _finalSnapshotIndex)
+            if (_savedSnapshotIndex >= _finalSnapshotIndex || _hasFinalSnapshotFailed)
             {
-                return ShutdownProgress.FinalSnapshotSaved;
+                return ShutdownProgress.FinalSnapshotEnded;
             }
 
             var isDrained = _isDraining && _proposals.Count == 0 && _reads.Count == 0 && !LogBackend.IsNeededByPeers;
@@ -574,6 +575,10 @@ public sealed class Member
         {
             _savedSnapshotIndex = LogIndex.Max(_savedSnapshotIndex, saved.Index);
             LogBackend.OnSnapshotSaved(saved.Index, isRepair);
+        }
+        else if (saved.Index >= _finalSnapshotIndex)
+        {
+            _hasFinalSnapshotFailed = true; // The next start catches up from the previous snapshot, as after a crash.
         }
     }
 

@@ -92,6 +92,6 @@ public sealed record TransferLeadershipInput(MemberId To = default) : MemberInpu
 public sealed record DrainInput : MemberInput;
 
 /// <summary>
-/// The member saves what it has applied, and then reports <see cref="ShutdownProgress.FinalSnapshotSaved"/>.
+/// The member tries to save what it has applied, and then reports <see cref="ShutdownProgress.FinalSnapshotEnded"/>.
 /// </summary>
 public sealed record SaveFinalSnapshotInput : MemberInput;

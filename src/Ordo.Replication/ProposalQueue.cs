@@ -263,7 +263,8 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
     }
 
     /// <summary>Resends commands that have made no progress, and fails those whose deadline has passed.</summary>
-    public void HandleResendAndDeadlineTimeouts(Instant now, MemberEffects effects)
+    /// <remarks>A command that was never sent fails with the backend's <paramref name="outage"/>, if any.</remarks>
+    public void HandleResendAndDeadlineTimeouts(Instant now, string? outage, MemberEffects effects)
     {
         if (_firstPendingProposalIndex < _numberedProposals.Count && now >= _lastProgressAt + options.ResendTimeout)
         {
@@ -278,7 +279,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
 
         _nextDeadline = Instant.DistantFuture;
         ExpireNumberedProposals(now, effects);
-        ExpireUnnumberedCommands(now, effects);
+        ExpireUnnumberedCommands(now, outage, effects);
     }
 
     /// <summary>Fails all commands. Numbered ones have an unknown outcome, and the rest fail as unavailable.</summary>
@@ -342,7 +343,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
         }
     }
 
-    private void ExpireUnnumberedCommands(Instant now, MemberEffects effects)
+    private void ExpireUnnumberedCommands(Instant now, string? outage, MemberEffects effects)
     {
         for (var remaining = _unnumberedCommands.Count; remaining > 0; remaining--)
         {
@@ -361,8 +362,7 @@ public sealed class ProposalQueue(MemberId self, ulong incarnation, MemberOption
                     input.Callback,
                     new Failure(
                         FailureKind.Unavailable,
-                        "No leader was found before the deadline. "
-                            + "Retry. If the error persists, check that a quorum of the members is running."
+                        $"The command could not be proposed before the deadline. {outage ?? "Retry after a moment."}"
                     )
                 )
             );

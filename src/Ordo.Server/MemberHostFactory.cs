@@ -39,6 +39,7 @@ internal static class MemberHostFactory
             ClusterName = options.ClusterName,
             HasFirstAdmin = options.FirstAdminToken.Length > 0,
             SettingPrefix = options.SettingNamePrefixInMessages,
+            IsEmbedded = options.IsEmbedded,
             LogBackend = CreateLogBackend(options),
             CertificateProvider = options.Certificate is { HasCa: true } certificate ? () => certificate.Current : null,
         };

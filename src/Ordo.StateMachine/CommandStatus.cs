@@ -157,4 +157,7 @@ public enum CommandStatus
 
     /// <summary>Parts of the checkpoint are missing, usually because another upload has replaced them.</summary>
     CheckpointIncomplete = 88,
+
+    /// <summary>The uploaded parts exceed the fixed size limit of a checkpoint.</summary>
+    CheckpointTooLarge = 89,
 }

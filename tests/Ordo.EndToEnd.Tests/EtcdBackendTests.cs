@@ -114,6 +114,28 @@ public sealed class EtcdBackendTests
     }
 
     [Fact]
+    public async Task Advice_after_a_prefix_collision_starts_the_cluster()
+    {
+        await using var etcd = await EtcdTestCluster.StartAsync();
+        string[] backend = ["--backend", "etcd", "--etcd", etcd.CommaSeparatedClientEndpoints];
+        await using var first = await OrdoUpCluster.StartAsync(1, backend);
+        var directory = first.WorkingDirectory;
+        var basePort = MemberPorts.AllocateBasePort(1);
+        string[] up = ["up", "--data", "second", "--members", "1", "--base-port", $"{basePort}", "--json", .. backend];
+        var collision = await TestChildProcess.RunOrdoAsync(directory, up);
+        Assert.Contains(collision.OutputLines, line => line.Contains("etcd:prefix", StringComparison.Ordinal));
+
+        string[] retry = [.. up, "--etcd-prefix", "other/"];
+        var rejected = await TestChildProcess.RunOrdoAsync(directory, retry);
+        rejected.AssertFailedWithOneErrorLine(2, "set etcd:prefix to 'other/'");
+
+        var config = Path.Combine(directory, "second", "ordo.json");
+        File.WriteAllText(config, File.ReadAllText(config).Replace("ordo/", "other/", StringComparison.Ordinal));
+        await using var second = TestChildProcess.StartOrdo(directory, retry);
+        await second.WaitForOutputLineAsync(line => line.Contains("\"ready\"", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task Up_bootstraps_on_etcd_and_resumes_after_a_restart()
     {
         await using var etcd = await EtcdTestCluster.StartAsync();

@@ -15,7 +15,7 @@ public sealed class ExportedFileModeTests
         await using var cluster = await OrdoUpCluster.StartAsync(members: 1);
         await cluster.RunOrdoAndGetOutputAsync("seq", "create", "invoices", "--format", "INV-{id}");
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--date", "2026-06-01");
-        File.WriteAllText(GetPath("again.backup.partial"), "A leftover with the default mode.");
+        File.WriteAllText(GetPath("again.backup"), "An older backup with the default mode.");
 
         await cluster.RunOrdoAndGetOutputAsync("seq", "register", "invoices", "--archive", "archive.csv");
         await cluster.RunOrdoAndGetOutputAsync("backup", "again.backup");

@@ -93,6 +93,17 @@ public sealed class InvoiceNumberRegisterTests
         );
     }
 
+    [Theory]
+    [InlineData("seq create a --format {id} --step 2", "Omit --step")]
+    [InlineData("seq create a --format {id} --period week", "year, month or day")]
+    [InlineData("seq create a --period year", "need a format")]
+    [InlineData("seq register a --from soon", "must be an ID")]
+    public async Task Invalid_register_options_are_usage_errors(string command, string error)
+    {
+        var result = await TestChildProcess.RunOrdoAsync(Path.GetTempPath(), command.Split(' '));
+        result.AssertFailedWithOneErrorLine(2, error);
+    }
+
     [Fact]
     public async Task Restored_cluster_resumes_above_the_last_invoice_and_lists_lost_numbers()
     {

@@ -23,6 +23,17 @@ public sealed class StandardOutputTests
     }
 
     [Fact]
+    public async Task Backup_reports_whether_it_was_written_when_output_fails()
+    {
+        await using var cluster = await OrdoUpCluster.StartAsync(1);
+        var brokenPipe = await RunShellAsync(cluster, "exec 3> >(true); wait $!; \"$ORDO\" backup - >&3");
+        brokenPipe.AssertFailedWithOneErrorLine(1, "No backup was written");
+
+        var fullDevice = await RunShellAsync(cluster, "\"$ORDO\" backup ordo.backup > /dev/full");
+        fullDevice.AssertFailedWithOneErrorLine(1, "'ordo.backup' was written");
+    }
+
+    [Fact]
     public async Task Short_lived_clients_cause_no_errors_in_the_member_log()
     {
         await using var cluster = await OrdoUpCluster.StartAsync(1);

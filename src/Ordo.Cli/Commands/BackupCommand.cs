@@ -131,28 +131,40 @@ internal static class BackupCommand
         {
             if (file == StandardOutputArgument)
             {
-                await using var output = Console.OpenStandardOutput();
+                await using var output = StandardOutput.OpenStream();
                 await DownloadAsync(job.Servers, output, stop);
                 return;
             }
 
             await WriteBackupFileAsync(job.Servers, file, stop);
-            if (job is { IsDestinationDirectory: true, KeepCount: { } keep })
-            {
-                Array.ForEach(
-                    Directory
-                        .GetFiles(job.DestinationPath)
-                        .Where(IsGeneratedFileName)
-                        .OrderDescending(StringComparer.Ordinal)
-                        .Skip(keep)
-                        .ToArray(),
-                    File.Delete
-                );
-            }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or InvalidDataException)
         {
             throw new CommandException($"No backup was written to '{file}': {failure.Message}");
+        }
+
+        try
+        {
+            // The rename must be durable before older backups are removed.
+            new PosixDisk(Path.GetDirectoryName(Path.GetFullPath(file))!).FlushDirectory();
+            Console.Out.WriteLine($"wrote {file}, {new FileInfo(file).Length} bytes");
+            if (job is { IsDestinationDirectory: true, KeepCount: { } keep })
+            {
+                PruneOldFiles(job.DestinationPath, keep);
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"The backup '{file}' was written, but a later step failed: {failure.Message}");
+        }
+    }
+
+    private static void PruneOldFiles(string directory, int keep)
+    {
+        var backups = Directory.GetFiles(directory).Where(IsGeneratedFileName);
+        foreach (var old in backups.OrderDescending(StringComparer.Ordinal).Skip(keep))
+        {
+            File.Delete(old);
         }
     }
 
@@ -195,19 +207,16 @@ internal static class BackupCommand
         CancellationToken stop
     )
     {
-        var partial = file + ".partial";
+        var partial = $"{file}.{Guid.NewGuid():N}.partial";
         var directory = Path.GetDirectoryName(Path.GetFullPath(file))!;
         OwnerOnlyFiles.CreateDirectory(directory);
-        await using var output = OwnerOnlyFiles.CreateFile(partial, overwrite: true);
+        await using var output = OwnerOnlyFiles.CreateFile(partial);
         try
         {
             await DownloadAsync(servers, output, stop);
             BackupFile.VerifyAndReadClusterId(output);
             output.Flush(flushToDisk: true);
             File.Move(partial, file, overwrite: true);
-            // The rename must be durable before older backups are removed.
-            new PosixDisk(directory).FlushDirectory();
-            Console.Out.WriteLine($"wrote {file}, {output.Length} bytes");
         }
         catch
         {

@@ -99,6 +99,23 @@ internal static partial class ClusterCommand
         );
     }
 
+    /// <summary>
+    /// Members learn about each other only through an external backend, if they use one. While it is unhealthy, a
+    /// missing status therefore does not show that a member is down.
+    /// </summary>
+    internal static ClusterInfo MarkUnknownMembers(ClusterInfo cluster)
+    {
+        if (cluster.Backend is not { IsHealthy: false, Endpoints.Count: > 0 })
+        {
+            return cluster;
+        }
+
+        var members = cluster.Members.Select(member =>
+            member.Role == "unreachable" ? member with { Role = "unknown" } : member
+        );
+        return cluster with { Members = [.. members] };
+    }
+
     private static async Task<ClusterInfo> DescribeAsync(ApiServerAddress server)
     {
         using var client = ClientFactory.CreateForCommand([server]);
@@ -131,6 +148,7 @@ internal static partial class ClusterCommand
         command.SetAction(async parsed =>
         {
             var cluster = await FetchMostCompleteStatusAsync(servers.GetServers(parsed), LeaderWaitTimeout);
+            cluster = MarkUnknownMembers(cluster);
             if (parsed.GetValue(json))
             {
                 JsonOutput.Print(ToJson(cluster), ClusterJsonContext.Default.ClusterJson);
@@ -204,12 +222,13 @@ internal static partial class ClusterCommand
         var table = new TextTable("member", "role", "voter", "applied", "behind", "version", "address");
         foreach (var member in cluster.Members)
         {
+            var isKnown = member.Role != "unknown";
             table.AddRow(
                 $"{member.Id}",
                 member.Role,
                 member.IsVoter ? "yes" : "no",
-                $"{member.AppliedIndex}",
-                $"{maxApplied - member.AppliedIndex}",
+                isKnown ? $"{member.AppliedIndex}" : "-",
+                isKnown ? $"{maxApplied - member.AppliedIndex}" : "-",
                 ShortenVersion(member.Version),
                 member.Address
             );

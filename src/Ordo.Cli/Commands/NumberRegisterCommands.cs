@@ -363,7 +363,8 @@ internal static partial class NumberRegisterCommands
         return DateOnly.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var date)
             ? (null, date)
             : throw new CommandException(
-                $"{option} must be an ID such as 17 or a date such as 2026-12-31, not '{text}'."
+                $"{option} must be an ID such as 17 or a date such as 2026-12-31, not '{text}'.",
+                CommandException.UsageExitCode
             );
     }
 

@@ -136,7 +136,7 @@ internal sealed class RestoreFenceReleaseOptions
         };
 
     private static string EnsureValidName(string name) =>
-        ResourceNameRules.Validate(name) is { } error
+        SequenceRules.ValidateName(name) is { } error
             ? throw new CommandException(error, CommandException.UsageExitCode)
             : name;
 

@@ -130,7 +130,10 @@ internal static partial class SeqCommand
             {
                 if (stepSize != 1)
                 {
-                    throw new CommandException("Numbers with a format increase by 1. Omit --step.");
+                    throw new CommandException(
+                        "Numbers with a format increase by 1. Omit --step.",
+                        CommandException.UsageExitCode
+                    );
                 }
 
                 numberFormat = new NumberFormat(formatText, ParsePeriod(parsed.GetValue(period)))
@@ -149,7 +152,8 @@ internal static partial class SeqCommand
             )
             {
                 throw new CommandException(
-                    "Numbers with periods or dates need a format, such as --format 'INV-{yyyy}-{id:00000}'."
+                    "Numbers with periods or dates need a format, such as --format 'INV-{yyyy}-{id:00000}'.",
+                    CommandException.UsageExitCode
                 );
             }
 
@@ -394,7 +398,7 @@ internal static partial class SeqCommand
             "year" => NumberPeriod.Year,
             "month" => NumberPeriod.Month,
             "day" => NumberPeriod.Day,
-            _ => throw new CommandException("A period must be year, month or day."),
+            _ => throw new CommandException("A period must be year, month or day.", CommandException.UsageExitCode),
         };
 
     /// <summary>Parses values of <c>--start</c>, such as 1000 and 2026=1236.</summary>

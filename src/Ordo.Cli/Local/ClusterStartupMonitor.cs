@@ -4,7 +4,11 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Local;
 
-/// <summary>Reports when a majority of the members is ready, and every other member has exited or is late.</summary>
+/// <summary>Reports when the cluster has a quorum, and every member is ready, has exited or is late.</summary>
+/// <remarks>
+/// A member is ready only after a quorum has confirmed a read, so one ready member is proof of a quorum. Counting
+/// members would be wrong, because learners and members on etcd do not vote.
+/// </remarks>
 internal sealed class ClusterStartupMonitor(
     IReadOnlyList<ClusterFileMember> members,
     Func<ClusterFileMember, CancellationToken, Task> waitUntilReady,
@@ -46,7 +50,7 @@ internal sealed class ClusterStartupMonitor(
         }
     }
 
-    /// <summary>Waits until each member is ready, has exited or is late, and then until a majority is ready.</summary>
+    /// <summary>Waits until each member is ready, has exited or is late, and then until one is ready.</summary>
     private async Task WaitForQuorumAsync(Dictionary<ClusterFileMember, Task> readyTasks, CancellationToken stop)
     {
         var gracePeriod = Task.Delay(ExpectedStartupTime, stop);
@@ -55,28 +59,21 @@ internal sealed class ClusterStartupMonitor(
                 Task.WhenAny(entry.Value, _exitSignalsByMemberId[entry.Key.Id].Task, gracePeriod)
             )
         );
-        var hasWarned = false;
-        while (readyTasks.Values.Count(entry => entry.IsCompletedSuccessfully) <= members.Count / 2)
+        stop.ThrowIfCancellationRequested();
+        if (!readyTasks.Values.Any(task => task.IsCompletedSuccessfully))
         {
-            var pending = readyTasks.Where(entry => !entry.Value.IsCompleted).ToList();
-
             // LocalCluster reports the members that have exited.
-            var late = pending
-                .Where(entry => !_exitSignalsByMemberId[entry.Key.Id].Task.IsCompleted)
-                .Select(entry => entry.Key.Id)
+            var late = members
+                .Select(member => member.Id)
+                .Where(id => !_exitSignalsByMemberId[id].Task.IsCompleted)
                 .ToList();
-            if (!hasWarned && late.Count > 0)
+            if (late.Count > 0)
             {
                 StandardError.WriteLine($"not ready yet: member {string.Join(", ", late)}");
-                hasWarned = true;
             }
 
-            // These tasks throw if the cluster was stopped in the meantime.
-            await (
-                pending.Count > 0
-                    ? await Task.WhenAny(pending.Select(entry => entry.Value))
-                    : Task.WhenAll(readyTasks.Values)
-            );
+            var first = await Task.WhenAny(readyTasks.Values);
+            await first; // This throws if the cluster was stopped in the meantime.
         }
     }
 }

@@ -9,7 +9,7 @@ internal interface IClusterEventReporter
     /// <summary>Reports the started members. The process ID is 0 for a member that failed to start.</summary>
     void OnAllMembersStarted(IReadOnlyList<(ClusterFileMember Member, int ProcessId)> members);
 
-    /// <summary>Reports that a majority of the members is ready, so the cluster can be used.</summary>
+    /// <summary>Reports that a quorum is available, so the cluster can be used.</summary>
     void OnQuorumReady(IReadOnlyList<ClusterFileMember> ready, IReadOnlyList<ClusterFileMember> late);
 
     void OnLateMemberReady(ClusterFileMember member);

@@ -140,7 +140,8 @@ internal sealed class LocalClusterDirectory(string configPath, ClusterFile clust
             {
                 throw new CommandException(
                     $"'{path}' describes a cluster with another prefix in etcd. "
-                        + "Leave --etcd-prefix out, or give another --data.",
+                        + $"If it never started because that prefix is taken, set etcd:prefix to '{etcdPrefix}' in "
+                        + "that file. Otherwise, omit --etcd-prefix, or use another --data.",
                     CommandException.UsageExitCode
                 );
             }

@@ -64,7 +64,8 @@ public sealed class OrdoAdmin
     /// <param name="permissions">All permissions that the user will have, with 1 to 100 prefixes in total.</param>
     /// <param name="token">
     /// A new token from <see cref="GenerateToken"/>, or null to keep the current one. Only its SHA-256 hash is sent, so
-    /// it cannot be retrieved later. A user without a token needs a client certificate.
+    /// it cannot be retrieved later. It must have at least 20 characters. A user without a token needs a client
+    /// certificate.
     /// </param>
     /// <param name="quotaPercent">
     /// The user's share of each quota, from 1 to 100, or null to keep the current share. The initial share is 100 for
@@ -106,7 +107,7 @@ public sealed class OrdoAdmin
         };
         if (token is not null)
         {
-            ArgumentException.ThrowIfNullOrWhiteSpace(token);
+            ClientLimits.CheckToken(token);
             request.TokenSha256 = ByteString.CopyFrom(SHA256.HashData(Encoding.UTF8.GetBytes(token)));
         }
 

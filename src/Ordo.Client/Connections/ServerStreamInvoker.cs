@@ -7,7 +7,8 @@ namespace Ordo.Client.Connections;
 /// <summary>Reads a finite stream that shows the state at one log position, such as a backup or a register.</summary>
 /// <remarks>
 /// The call moves to another member only until the first message has arrived. After that, another member would answer
-/// for a different log position, so a failure ends the stream. The client's timeout applies to each message.
+/// for a different log position, so a failure ends the stream. The stall timeout applies to each member's first
+/// message, and the call timeout to each later one.
 /// </remarks>
 internal sealed class ServerStreamInvoker(
     UnaryCallInvoker invoker,
@@ -45,12 +46,14 @@ internal sealed class ServerStreamInvoker(
                 continue;
             }
 
+            var remaining = invoker.GetRemainingTime(deadline);
+            var attemptTimeout = remaining < settings.StallTimeout ? remaining : settings.StallTimeout;
             AsyncServerStreamingCall<TReply>? call = null;
             var hasStarted = false;
             try
             {
                 call = method(connection.Channel, new CallOptions(cancellationToken: cancellationToken));
-                hasStarted = await MoveNextAsync(call, cancellationToken).ConfigureAwait(false);
+                hasStarted = await MoveNextAsync(call, attemptTimeout, cancellationToken).ConfigureAwait(false);
                 if (hasStarted)
                 {
                     connections.ReportCallSuccess(connection);
@@ -62,7 +65,7 @@ internal sealed class ServerStreamInvoker(
             catch (MemberCallException failure)
             {
                 ThrowIfRejected(failure);
-                invoker.ReportCallFailure(connection, failure, isCallerDeadline: false);
+                invoker.ReportCallFailure(connection, failure, isCallerDeadline: attemptTimeout == remaining);
                 await invoker
                     .DelayBeforeRetryAsync(failure, retryCount++, deadline, cancellationToken)
                     .ConfigureAwait(false);
@@ -88,7 +91,7 @@ internal sealed class ServerStreamInvoker(
     {
         try
         {
-            return await MoveNextAsync(call, cancellationToken).ConfigureAwait(false);
+            return await MoveNextAsync(call, settings.CallTimeout, cancellationToken).ConfigureAwait(false);
         }
         catch (MemberCallException failure)
         {
@@ -99,10 +102,11 @@ internal sealed class ServerStreamInvoker(
 
     private async Task<bool> MoveNextAsync<TReply>(
         AsyncServerStreamingCall<TReply> call,
+        TimeSpan maxWait,
         CancellationToken cancellationToken
     )
     {
-        using var timeout = new CancellationTokenSource(settings.CallTimeout, settings.Clock);
+        using var timeout = new CancellationTokenSource(maxWait, settings.Clock);
         try
         {
             return await call.ResponseStream.MoveNext(timeout.Token).ConfigureAwait(false);
@@ -113,7 +117,7 @@ internal sealed class ServerStreamInvoker(
             cancellationToken.ThrowIfCancellationRequested();
             if (timeout.IsCancellationRequested)
             {
-                var message = $"The member sent nothing for {settings.CallTimeout.TotalSeconds:0.###} s.";
+                var message = $"The member sent nothing for {maxWait.TotalSeconds:0.###} s.";
                 throw new MemberCallException(StatusCode.DeadlineExceeded, message, failure);
             }
 

@@ -194,7 +194,7 @@ internal sealed class UnaryCallInvoker(
 
     private string WithinTimeoutPhrase => $"within {settings.CallTimeout.TotalSeconds:0.###} s";
 
-    private TimeSpan GetRemainingTime(TimeSpan deadline)
+    public TimeSpan GetRemainingTime(TimeSpan deadline)
     {
         var remaining = deadline - settings.ElapsedSinceCreation;
         return remaining > TimeSpan.Zero ? remaining : TimeSpan.Zero;

@@ -556,19 +556,15 @@ internal sealed partial class Replica<TState>(
             Volatile.Write(ref _applyingSinceMs, 0);
         }
 
-        if (
-            message.ContentType.StartsWith(CommandContentTypePrefix, StringComparison.Ordinal)
-            && _pendingResultsByCommandId.TryGetValue(
-                message.ContentType[CommandContentTypePrefix.Length..],
-                out var applied
-            )
-        )
-        {
-            applied.TrySetResult(result);
-        }
-
+        FindPendingResult(message)?.TrySetResult(result);
         return true;
     }
+
+    /// <summary>Returns what the caller waits for, if this replica submitted the message without a key.</summary>
+    private TaskCompletionSource<object?>? FindPendingResult(TopicMessage message) =>
+        message.ContentType.StartsWith(CommandContentTypePrefix, StringComparison.Ordinal)
+            ? _pendingResultsByCommandId.GetValueOrDefault(message.ContentType[CommandContentTypePrefix.Length..])
+            : null;
 
     private void SkipMessage(TopicMessage message)
     {
@@ -581,6 +577,13 @@ internal sealed partial class Replica<TState>(
         {
             _currentStall = null;
             LogResumedAfterSkip(options.Logger, topic.Name, message.Offset);
+        }
+
+        if (FindPendingResult(message) is { } pending)
+        {
+            var reason = $"The command at offset {message.Offset} was skipped by an admin, so it has no result.";
+            pending.TrySetException(new OrdoResultExpiredException(message.Offset, reason));
+            _ = pending.Task.Exception; // If publishing also fails, the caller never observes the exception.
         }
     }
 

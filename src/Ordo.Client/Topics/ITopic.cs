@@ -128,7 +128,7 @@ public interface ITopic
     );
 
     /// <summary>Changes some retention limits and keeps the others. Messages may be trimmed at once.</summary>
-    /// <remarks>The member reads and then replaces the limits, so a concurrent update can be lost.</remarks>
+    /// <remarks>The update is atomic, so concurrent updates of different limits all take effect.</remarks>
     /// <param name="update">The limits to change.</param>
     /// <param name="cancellationToken">Ends the wait. The limits may still be changed.</param>
     /// <returns>The topic after the change.</returns>

@@ -69,7 +69,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         [EnumeratorCancellation] CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckOffset(from.Offset, min: 0);
+        ClientLimits.CheckOffset(from.Offset, min: 0, nameof(from));
 
         // A stream that reconnects before its first message must already know which topic the offset belongs to.
         var topicInfo = await GetAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
@@ -93,7 +93,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
         CancellationToken cancellationToken = default
     )
     {
-        ClientLimits.CheckOffset(from.Offset, min: 0);
+        ClientLimits.CheckOffset(from.Offset, min: 0, nameof(from));
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(maxCount);
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(wait, TimeSpan.FromMinutes(5));
@@ -166,7 +166,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
 
     public async Task<TopicInfo> TrimAsync(TopicCursor before, CancellationToken cancellationToken = default)
     {
-        ClientLimits.CheckOffset(before.Offset, min: 1);
+        ClientLimits.CheckOffset(before.Offset, min: 1, nameof(before));
         var reply = await client
             .WriteInvoker.InvokeWriteAsync(
                 static (member, request, options) => member.TopicsClient.TrimAsync(request, options),
@@ -226,7 +226,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     )
     {
         ClientLimits.CheckName(consumer, "consumer");
-        ClientLimits.CheckOffset(cursor.Offset, min: 0);
+        ClientLimits.CheckOffset(cursor.Offset, min: 0, nameof(cursor));
         return client.WriteInvoker.InvokeWriteAsync(
             static (member, request, options) => member.TopicsClient.SetConsumerOffsetAsync(request, options),
             new SetConsumerOffsetRequest
@@ -244,7 +244,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
 
     public Task SkipAsync(long offset, ulong topicId, CancellationToken cancellationToken = default)
     {
-        ClientLimits.CheckOffset(offset, min: 1);
+        ClientLimits.CheckOffset(offset, min: 1, nameof(offset));
         return client.WriteInvoker.InvokeWriteAsync(
             static (member, request, options) => member.TopicsClient.SkipAsync(request, options),
             new SkipRequest
@@ -262,7 +262,7 @@ internal sealed class TopicHandle(OrdoClient client, string name, bool mustExist
     {
         ArgumentNullException.ThrowIfNull(checkpoint);
         var (offset, state, topicId) = checkpoint;
-        ClientLimits.CheckOffset(offset, min: 1);
+        ClientLimits.CheckOffset(offset, min: 1, nameof(offset));
         ClientLimits.CheckCheckpointSize(state);
         var uploadId = (ulong)Random.Shared.NextInt64();
         var partIndex = 0u;

@@ -27,6 +27,10 @@ public static class StandardOutput
     public static TextWriter OpenBuffered() =>
         OperatingSystem.IsWindows() ? Console.Out : CreateWriter(autoFlush: false);
 
+    /// <summary>Opens an unbuffered stream for binary output.</summary>
+    public static Stream OpenStream() =>
+        OperatingSystem.IsWindows() ? Console.OpenStandardOutput() : new StandardOutputStream();
+
     private static StreamWriter CreateWriter(bool autoFlush) =>
         new(new StandardOutputStream(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), BufferSizeInChars)
         {

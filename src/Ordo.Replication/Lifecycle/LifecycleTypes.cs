@@ -89,7 +89,7 @@ public enum ShutdownProgress
 {
     None,
     Drained,
-    FinalSnapshotSaved,
+    FinalSnapshotEnded,
 }
 
 /// <summary>An immutable view of a <see cref="MemberLifecycle"/>.</summary>

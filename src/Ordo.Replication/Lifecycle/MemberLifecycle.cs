@@ -275,7 +275,7 @@ public sealed class MemberLifecycle
             case (MemberPhase.Draining, ShutdownProgress.Drained):
                 FinishDraining(now);
                 break;
-            case (MemberPhase.SavingSnapshot, ShutdownProgress.FinalSnapshotSaved):
+            case (MemberPhase.SavingSnapshot, ShutdownProgress.FinalSnapshotEnded):
                 Stop(now);
                 break;
         }
@@ -343,9 +343,10 @@ public sealed class MemberLifecycle
         {
             SaveIdentityIfChanged();
         }
-        catch (DiskFullException) when (previousState == BootstrapState.Bootstrapped && !HasVerdictToSave())
+        catch (DiskFullException) when (WasAdmitted(previousState) && !HasVerdictToSave())
         {
-            // Only the configuration is newer. The log repeats it after a restart, and the next change saves it.
+            // Only the configuration is newer. The next change saves it, and the log or a peer repeats it after a
+            // restart.
         }
         catch (IOException failure)
         {
@@ -372,6 +373,14 @@ public sealed class MemberLifecycle
 
         FollowBootstrapState(now);
     }
+
+    /// <summary>Whether the state implies that the directory's admission to a cluster is already durable.</summary>
+    private static bool WasAdmitted(BootstrapState state) =>
+        state
+            is BootstrapState.Bootstrapped
+                or BootstrapState.Corrupt
+                or BootstrapState.Replaced
+                or BootstrapState.Removed;
 
     /// <summary>Whether the member has learned something that it could not learn again after a restart.</summary>
     private bool HasVerdictToSave() => _bootstrap.State is BootstrapState.RolledBack or BootstrapState.DuplicateCluster;

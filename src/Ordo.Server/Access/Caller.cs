@@ -77,7 +77,12 @@ internal sealed class Caller
     public static OperationError CreateForbiddenError(string subject, Permission permission, string name)
     {
         var permissionName = permission.ToString().ToLowerInvariant();
-        var target = name.Length == 0 ? "all names" : $"'{name}'";
+        var target = name.Length switch
+        {
+            0 => "all names",
+            <= ResourceNameRules.MaxLength => $"'{name}'",
+            _ => ClientInputText.QuoteAndTruncate(name), // Authorization precedes validation.
+        };
         return new OperationError(
             OrdoErrorCode.Forbidden,
             $"{subject} lacks the '{permissionName}' permission on {target}. An admin can run "

@@ -39,8 +39,7 @@ internal static partial class StartupSecurity
             $"Member {options.MemberId} is not secured on {address}. Anyone who can reach its ports can change all "
             + "data, read the traffic, or impersonate a member.";
         // An embedded member allows bootstrapping by default and has no --insecure option, so it only logs the warning.
-        var isStandalone = options.SettingNamePrefixInMessages == "--";
-        if (isBootstrapping && !options.AllowsInsecureBootstrap && isStandalone)
+        if (isBootstrapping && !options.AllowsInsecureBootstrap && !options.IsEmbedded)
         {
             throw new ServerStartException(
                 $"{warning} Set {SettingKeys.TlsCertificate}, {SettingKeys.TlsKey}, {SettingKeys.TlsCa} and "

@@ -48,7 +48,7 @@ internal static class EmbeddedOptionsLoader
             Members = [.. resolved.Members.OrderBy(member => member.Id)],
             DataDirectory = Path.GetFullPath(dataDirectory, contentRoot),
             TlsFiles = options.TlsFiles.ToAbsolute(contentRoot),
-            SettingNamePrefixInMessages = KeyPrefix,
+            IsEmbedded = true,
         };
 
         ClusterFileMember ApplyApiPort(ClusterFileMember member) =>

@@ -21,7 +21,10 @@ internal sealed class HealthService(OperationHost host) : Health.HealthBase
         await GetStatusAsync(request.Service) switch
         {
             ServingStatus.ServiceUnknown => throw new RpcException(
-                new Status(StatusCode.NotFound, $"There is no service '{request.Service}' here.")
+                new Status(
+                    StatusCode.NotFound,
+                    $"There is no service {ClientInputText.QuoteAndTruncate(request.Service)} here."
+                )
             ),
             var status => new HealthCheckResponse { Status = status },
         };

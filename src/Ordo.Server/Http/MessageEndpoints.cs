@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.ComponentModel;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
@@ -61,7 +60,7 @@ internal static class MessageEndpoints
         RestCall call
     )
     {
-        var body = (await RequestBody.ReadAsync(call.Request, StateMachine.TopicRules.MaxMessageBytes)).ToArray();
+        var body = await RequestBody.ReadAsync(call.Request, StateMachine.TopicRules.MaxMessageBytes);
         var request = new PublishRequest
         {
             Topic = name,

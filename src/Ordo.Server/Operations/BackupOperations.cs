@@ -47,7 +47,7 @@ internal static class BackupOperations
     )
     {
         // To the command, an empty name means everything. A client must not ask for that by omitting the name.
-        Validate = request => request.All ? null : ResourceNameRules.Validate(request.Name),
+        Validate = request => request.All ? null : SequenceRules.ValidateName(request.Name),
         ToCommand = request => new ReleaseFenceCommand(request.Name, request.AboveId, request.Advance)
         {
             LastUsedNumbers = [.. request.AboveNumbers],

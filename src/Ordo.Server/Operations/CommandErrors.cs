@@ -176,8 +176,8 @@ internal static class CommandErrors
             ),
             CommandStatus.DateRequired => new(
                 OrdoErrorCode.DateMissing,
-                $"'{name}' issues document numbers, which need the date of the document. Send date=2026-12-31, or use "
-                    + "--date with 'ordo next'."
+                $"'{name}' issues document numbers, which need the date of the document. Pass a date in .NET or "
+                    + "gRPC, send date=2026-12-31 over HTTP, or use --date with 'ordo next'."
             ),
             CommandStatus.PeriodClosed => new(
                 OrdoErrorCode.PeriodClosed,
@@ -201,7 +201,8 @@ internal static class CommandErrors
             ),
             CommandStatus.NumberAmbiguous => new(
                 OrdoErrorCode.NumberAmbiguous,
-                $"Several periods of '{name}' have issued the ID {number}. Use the number as it is printed."
+                $"Several periods of '{name}' have issued the ID {ClientInputText.QuoteAndTruncate(number)}. Use "
+                    + "the number as it is printed."
             ),
             CommandStatus.NumberArchived => new(
                 OrdoErrorCode.NumberArchived,
@@ -263,6 +264,9 @@ internal static class CommandErrors
             CommandStatus.CheckpointOutdated => new(
                 OrdoErrorCode.CheckpointOutdated,
                 "There is a newer checkpoint. Load that one."
+            ),
+            CommandStatus.CheckpointTooLarge => OperationError.Invalid(
+                $"The checkpoint is too large. Save at most {TopicRules.MaxCheckpointBytes} bytes."
             ),
             CommandStatus.CheckpointIncomplete => new(
                 OrdoErrorCode.CheckpointIncomplete,

@@ -164,9 +164,11 @@ internal static class MessageOperations
         }
 
         var (cursor, page, _) = start.Value;
+        var mustCreateConsumer = false;
         if (page is { Kind: TopicPageKind.TopicNotFound } && request.WaitForTopic && cursor.IsAtStartWithoutTopicId)
         {
             page = null;
+            mustCreateConsumer = read.Consumer is not null;
         }
 
         if (page is null && request.ConfirmStart)
@@ -186,6 +188,16 @@ internal static class MessageOperations
         };
         while (true)
         {
+            if (mustCreateConsumer && page is { Messages: [var first, ..] })
+            {
+                mustCreateConsumer = false;
+                if (await read.StoreConsumerOffsetAsync(new TopicCursor(page.TopicId, first.Offset), call) is { } error)
+                {
+                    yield return error;
+                    yield break;
+                }
+            }
+
             if (page is not null)
             {
                 var frame = ToFrame(page, read.Topic);

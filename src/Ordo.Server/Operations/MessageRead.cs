@@ -55,10 +55,16 @@ internal sealed record MessageRead(string Topic, TopicCursor Cursor, string? Con
             return start;
         }
 
+        return await StoreConsumerOffsetAsync(cursor, call) is { } error ? error : start;
+    }
+
+    /// <summary>Creates the consumer, or advances its offset. Returns null on success.</summary>
+    public async Task<OperationError?> StoreConsumerOffsetAsync(TopicCursor cursor, OperationCall call)
+    {
         var stored = await call.SubmitAsync(
-            new SetConsumerOffsetCommand(Topic, Consumer, cursor.NextOffset, TopicId: cursor.TopicId)
+            new SetConsumerOffsetCommand(Topic, Consumer!, cursor.NextOffset, TopicId: cursor.TopicId)
         );
-        return stored.IsError ? stored.Error : start;
+        return stored.Error;
     }
 
     private bool MayBeAheadOfMember(TopicPage? page) =>

@@ -80,7 +80,7 @@ internal static class RegisterOperations
         Target = request => request.Name,
         Level = request => request.Level,
         Validate = request =>
-            ResourceNameRules.Validate(request.Name) ?? ValidateDate(request.FromDate) ?? ValidateDate(request.ToDate),
+            SequenceRules.ValidateName(request.Name) ?? ValidateDate(request.FromDate) ?? ValidateDate(request.ToDate),
         Run = ReadLinesAsync,
         Errors =
         [
@@ -101,6 +101,12 @@ internal static class RegisterOperations
     {
         ToCommand = request => new SetFormatCommand(request.Name, request.Format),
         Session = request => request.Session,
+        ToReply = (request, _) =>
+            new Sequence
+            {
+                Name = request.Name,
+                Register = new RegisterDetails { Formats = { new RegisterFormat { Format = request.Format } } },
+            },
         CompleteReply = (request, _, state) => SequenceOperations.Find(request.Name, state),
         Errors = [SequenceNotFound, NotARegister, FormatConflict, FormatImmutable, RegisterQuotaExceeded],
     };

@@ -82,7 +82,7 @@ internal static class SequenceOperations
     {
         Target = request => request.Name,
         Level = request => request.Level,
-        Validate = request => ResourceNameRules.Validate(request.Name),
+        Validate = request => SequenceRules.ValidateName(request.Name),
         Read = (request, state) => Find(request.Name, state),
         Errors = [SequenceNotFound],
     };
@@ -175,7 +175,7 @@ internal static class SequenceOperations
         };
 
     private static string? ValidateKeyRequest(GetKeyRequest request) =>
-        ResourceNameRules.Validate(request.Name) ?? IdempotencyKeyRules.Validate(request.Key);
+        SequenceRules.ValidateName(request.Name) ?? IdempotencyKeyRules.Validate(request.Key);
 
     private static IdempotencyKeyInfo? FindKey(GetKeyRequest request, IStateView state) =>
         state.Sequences.TryGetIdempotencyKeyInfo(request.Name, request.Key, state.ClusterTimeMs, out var key)

@@ -13,20 +13,27 @@ internal static class TopicOperations
     {
         ToCommand = request => new SetTopicCommand(request.Name, ToRetention(request.Retention), request.Change),
         Session = request => request.Session,
-        ToReply = (_, result) => new Topic { Existed = result.GetPayload<ConfiguredTopic>().AlreadyExisted },
+        ToReply = (request, result) =>
+            ToRemovedTopic(request.Name, result.GetPayload<ConfiguredTopic>().AlreadyExisted),
         CompleteReply = (request, reply, state) => Find(request.Name, state, reply.Existed),
         Errors = [TopicNotFound, ConfigurationMismatch, TopicQuotaExceeded],
     };
 
-    public static readonly ActionOperation<UpdateRetentionRequest, Topic> UpdateRetention = new(
+    public static readonly CommandOperation<UpdateRetentionRequest, Topic> UpdateRetention = new(
         Topics.Descriptor,
-        nameof(UpdateRetention),
-        Permission.Admin
+        nameof(UpdateRetention)
     )
     {
-        Target = request => request.Name,
-        Validate = request => TopicRules.ValidateName(request.Name),
-        Run = UpdateRetentionAsync,
+        ToCommand = request => new UpdateRetentionCommand(
+            request.Name,
+            request.HasMaxMessages ? request.MaxMessages : null,
+            request.HasMaxBytes ? request.MaxBytes : null,
+            request.HasMaxAgeMs ? request.MaxAgeMs : null,
+            request.HasRequireCheckpoint ? request.RequireCheckpoint : null
+        ),
+        Session = request => request.Session,
+        ToReply = (request, _) => ToRemovedTopic(request.Name),
+        CompleteReply = (request, _, state) => Find(request.Name, state),
         Errors = [TopicNotFound],
     };
 
@@ -34,6 +41,7 @@ internal static class TopicOperations
     {
         ToCommand = request => new TrimTopicCommand(request.Topic, request.Before, request.TopicId),
         Session = request => request.Session,
+        ToReply = (request, _) => ToRemovedTopic(request.Topic),
         CompleteReply = (request, _, state) => Find(request.Topic, state),
         Errors = [TopicNotFound, MessageNotFound],
     };
@@ -90,32 +98,15 @@ internal static class TopicOperations
             },
     };
 
-    private static async Task<OperationResult<Topic>> UpdateRetentionAsync(
-        UpdateRetentionRequest request,
-        OperationCall call
-    )
-    {
-        var topic = await call.ReadAsync(Permission.Admin, request.Name, ReadLevel.Linearizable, state =>
-            Find(request.Name, state)
-        );
-        if (topic.IsError)
+    /// <summary>The reply to a successful command whose topic is removed before the reply is completed.</summary>
+    private static Topic ToRemovedTopic(string name, bool existed = false) =>
+        new()
         {
-            return topic;
-        }
-
-        var current = topic.Value.Retention;
-        var retention = new TopicRetention(
-            request.HasMaxMessages ? request.MaxMessages : current.MaxMessages,
-            request.HasMaxBytes ? request.MaxBytes : current.MaxBytes,
-            request.HasMaxAgeMs ? request.MaxAgeMs : current.MaxAgeMs,
-            request.HasRequireCheckpoint ? request.RequireCheckpoint : current.RequireCheckpoint
-        );
-        var result = await call.SubmitAsync(
-            new SetTopicCommand(request.Name, retention, IsUpdate: true),
-            request.Session
-        );
-        return result.IsError ? result.Error : await call.ReadAfterCommandAsync(state => Find(request.Name, state));
-    }
+            Name = name,
+            First = 1,
+            Retention = new Protocol.V1.TopicRetention(),
+            Existed = existed,
+        };
 
     private static OperationResult<Topic> Find(string name, IStateView state, bool existed = false) =>
         state.Topics.Find(name) is { } topic ? ToTopic(topic, existed) : CommandErrors.TopicNotFound(name);

@@ -182,7 +182,10 @@ public sealed record OrdoMemberOptions : MemberSettings
     /// <summary>
     /// The text before a setting's key in messages: <c>--</c> for <c>ordo serve</c>, and <c>Ordo:</c> when embedded.
     /// </summary>
-    internal string SettingNamePrefixInMessages { get; init; } = "--";
+    internal string SettingNamePrefixInMessages => IsEmbedded ? $"{SectionName}:" : "--";
+
+    /// <summary>Whether the member runs inside an application instead of in <c>ordo serve</c>.</summary>
+    internal bool IsEmbedded { get; init; }
 
     internal ClusterFileMember SelfMemberEntry => Members.Single(member => member.Id == MemberId);
 }

@@ -57,8 +57,22 @@ internal sealed class EtcdServerListAttribute()
         EtcdBackendOptions.SplitServers(text).All(EtcdBackendOptions.IsValidServer)
     );
 
-/// <summary>A prefix that contains <c>/log/</c> is rejected, because it could lie in another cluster's log.</summary>
+/// <summary>
+/// Rejects a prefix that could lie in a key range that another cluster reads or deletes as a whole. Any other nesting
+/// of prefixes is harmless.
+/// </summary>
 internal sealed class EtcdKeyPrefixAttribute()
-    : TextRuleAttribute("a text that ends with /, without /log/", text =>
-        text.EndsWith('/') && !text.Contains("/log/", StringComparison.Ordinal)
-    );
+    : TextRuleAttribute($"a text that ends with /, without {string.Join(", ", KeyRanges)}", text =>
+        text.EndsWith('/') && !KeyRanges.Any(range => text.Contains(range, StringComparison.Ordinal))
+    )
+{
+    private static readonly string[] KeyRanges =
+    [
+        "/covered/",
+        "/log/",
+        "/members/",
+        "/snapshot/",
+        "/status/",
+        "/wanted/",
+    ];
+}

@@ -62,7 +62,7 @@ internal sealed class MemberHost : IAsyncDisposable
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory, time);
         _gateway = new RequestGateway(_supervisor, Metrics);
         _membershipRequests = new MembershipRequests(_gateway, Peers, options, time);
-        _shutdown = new Lazy<Task>(() => Task.Run(ShutDownAsync));
+        _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
     }
 
     /// <summary>The ID of this member.</summary>
@@ -300,7 +300,7 @@ internal sealed class MemberHost : IAsyncDisposable
 
         // A hung disk keeps its thread, and with it the lock on the directory, until it answers or the process ends.
         var release = ReleaseDirectoryAsync();
-        if (_supervisor.Inbox is null)
+        if (!_supervisor.IsDirectoryInUse)
         {
             await release;
         }
@@ -325,16 +325,9 @@ internal sealed class MemberHost : IAsyncDisposable
         }
     }
 
-    private async Task ShutDownAsync()
-    {
-        _supervisor.Update(_lifecycle.BeginShutdown);
-        await _supervisor.Milestones.Stopped;
-        await _supervisor.DisposeAsync();
-    }
-
     private async Task ReleaseDirectoryAsync()
     {
-        await _supervisor.WhenStorageClosed;
+        await _supervisor.WaitUntilDirectoryIsUnusedAsync();
         _services.Directory.Dispose();
         Metrics.Dispose();
     }

@@ -50,6 +50,9 @@ internal sealed record MemberHostOptions : MemberSettings
     /// <summary>The prefix that messages put before the name of a setting, such as <c>--</c> for the CLI.</summary>
     public string SettingPrefix { get; init; } = "--";
 
+    /// <summary>Whether the member runs inside an application instead of in <c>ordo serve</c>.</summary>
+    public bool IsEmbedded { get; init; }
+
     public LifecycleOptions CreateLifecycleOptions()
     {
         // No cluster can list a member that has no peer port, so such a member has nothing to discover.

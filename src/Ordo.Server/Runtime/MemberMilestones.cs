@@ -52,9 +52,14 @@ internal sealed class MemberMilestones
 
         if (status.Phase == MemberPhase.Stopped)
         {
-            _stopReason.TrySetResult(null);
-            _stopped.TrySetResult();
+            OnStopped();
         }
+    }
+
+    public void OnStopped()
+    {
+        _stopReason.TrySetResult(null);
+        _stopped.TrySetResult();
     }
 
     public void OnStepEnded(MemberProgress progress)

@@ -81,6 +81,7 @@ internal sealed class MemberRun(MemberSupervisor supervisor, MemberServices serv
                 storageThread,
                 supervisor.Peers.Links,
                 storage.ReadLatestSnapshotParts,
+                snapshots.ReportCorruption,
                 services.Directory.Disk,
                 Inbox.Post,
                 supervisor.Fail,

@@ -10,16 +10,19 @@ namespace Ordo.Server.Runtime;
 /// </summary>
 /// <remarks>
 /// The life cycle writes to the disk while the lock is held. The event loop therefore takes the lock only when the
-/// member starts and stops, and requests never take it.
+/// member starts and stops, and requests never take it. A shutdown or a failure is reported even if such a write hangs.
 /// </remarks>
 internal sealed class MemberSupervisor : IAsyncDisposable
 {
+    private static readonly TimeSpan HungDiskCheckInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly Lock _lock = new();
     private readonly MemberServices _services;
     private readonly Timer _timer;
     private volatile MemberRun? _run;
     private volatile LocalMemberInfo? _infoAtLastRoleChange;
     private Task _runTask = Task.CompletedTask;
+    private Task _shutdownTask = Task.CompletedTask;
     private bool _isDisposed;
 
     public MemberSupervisor(
@@ -53,10 +56,15 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         set => _infoAtLastRoleChange = value;
     }
 
-    /// <summary>
-    /// Completes when nothing uses the data directory any more, provided that the life cycle has stopped.
-    /// </summary>
-    public Task WhenStorageClosed => _runTask;
+    /// <summary>Whether a hung disk operation has outlasted <see cref="ShutDownAsync"/>.</summary>
+    public bool IsDirectoryInUse => !_shutdownTask.IsCompleted || _run is not null;
+
+    /// <summary>Waits until nothing uses the data directory. Call it after <see cref="ShutDownAsync"/>.</summary>
+    public async Task WaitUntilDirectoryIsUnusedAsync()
+    {
+        await _shutdownTask;
+        await _runTask;
+    }
 
     /// <summary>
     /// Reports an event to the life cycle at the current time, and carries out the resulting effects.
@@ -79,7 +87,41 @@ internal sealed class MemberSupervisor : IAsyncDisposable
         }
     }
 
-    public void Fail(Exception failure) => Update(now => Lifecycle.Fail(failure, now));
+    /// <summary>Stops the member and closes the peer connections. Call it only once.</summary>
+    /// <remarks>
+    /// The life cycle cannot enforce its deadlines while one of its own writes hangs. This method then stops the event
+    /// loop and returns. The rest of the shutdown follows if the write ever ends.
+    /// </remarks>
+    public async Task ShutDownAsync()
+    {
+        _shutdownTask = Task.Run(async () =>
+        {
+            Update(Lifecycle.BeginShutdown);
+            await Milestones.Stopped;
+            await DisposeAsync();
+        });
+        while (await Task.WhenAny(_shutdownTask, Task.Delay(HungDiskCheckInterval)) != _shutdownTask)
+        {
+            if (!WaitForLifecycleWrite())
+            {
+                Milestones.OnStopped();
+                _run?.Stop();
+                return;
+            }
+        }
+
+        await _shutdownTask;
+    }
+
+    public void Fail(Exception failure)
+    {
+        if (!WaitForLifecycleWrite())
+        {
+            Milestones.OnFailed(failure); // The owner of the member reacts by shutting it down.
+        }
+
+        Update(now => Lifecycle.Fail(failure, now));
+    }
 
     public void OnStorageOpened(RecoveredState recovered) => Update(now => Lifecycle.OnStorageOpened(recovered, now));
 
@@ -107,6 +149,18 @@ internal sealed class MemberSupervisor : IAsyncDisposable
 
         await _timer.DisposeAsync();
         await Peers.DisposeAsync();
+    }
+
+    /// <summary>Waits until the lock is free. Returns false if it is held so long that the disk must be hung.</summary>
+    private bool WaitForLifecycleWrite()
+    {
+        if (!_lock.TryEnter(MemberLifecycle.StorageCloseTimeout))
+        {
+            return false;
+        }
+
+        _lock.Exit();
+        return true;
     }
 
     private void UpdateOrFail(Action<Instant> report)
@@ -178,7 +232,7 @@ internal sealed class MemberSupervisor : IAsyncDisposable
             LifecycleEvent.Joined => LogLevel.Information,
 
             // With --bootstrap, an operator has asked for a new cluster. An embedded member creates one by default.
-            LifecycleEvent.ClusterCreated when _services.Options.SettingPrefix == "--" => LogLevel.Information,
+            LifecycleEvent.ClusterCreated when !_services.Options.IsEmbedded => LogLevel.Information,
             LifecycleEvent.ClusterCreated
             or LifecycleEvent.NotBootstrapped
             or LifecycleEvent.BootstrapSkipped

@@ -12,6 +12,11 @@ internal sealed class RequestGateway(MemberSupervisor supervisor, MemberMetrics 
     /// <summary>Returns why the member accepts no requests, or null if it does.</summary>
     public string? GetRejection()
     {
+        if (supervisor.Milestones.Stopped.IsCompleted)
+        {
+            return Member.StoppingMessage; // The status is out of date if a hung disk blocks the life cycle.
+        }
+
         var status = _lifecycle.Status;
         if (status is { Phase: < MemberPhase.Draining, BootstrapState: BootstrapState.Bootstrapping })
         {

@@ -32,6 +32,9 @@ internal sealed partial class SnapshotJobRunner(
         _writeQueue.Add(_jobFactory.GetWriteJobs(effects), RunJob);
     }
 
+    /// <summary>Logs, counts and reports corruption that was found outside a job. Any thread can call it.</summary>
+    public void ReportCorruption(string summary) => ReportJobResult(new DiskCorruptionFoundInput(summary));
+
     private void RunJob(Action job)
     {
         if (stop.IsCancellationRequested)

@@ -15,7 +15,7 @@ public static class ResourceNameRules
     private static readonly SearchValues<byte> AllowedBytes = SearchValues.Create(Encoding.ASCII.GetBytes(Alphabet));
 
     /// <summary>Returns an error message if the name is invalid, and otherwise null.</summary>
-    public static string? Validate(string? name, string subject = "sequence") =>
+    public static string? Validate(string? name, string subject) =>
         name is { Length: > 0 and <= MaxLength } && !name.AsSpan().ContainsAnyExcept(AllowedChars)
             ? null
             : $"A {subject} name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -";

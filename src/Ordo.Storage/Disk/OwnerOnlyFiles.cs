@@ -19,39 +19,18 @@ public static class OwnerOnlyFiles
 
     /// <summary>Creates a file with mode 600 and opens it for reading and writing.</summary>
     /// <param name="path">The path of the file.</param>
-    /// <param name="overwrite">Whether an existing file is truncated. It gets mode 600 too.</param>
     /// <exception cref="IOException">The file exists or cannot be created.</exception>
-    /// <exception cref="UnauthorizedAccessException">Access is denied, or another user owns the file.</exception>
-    public static FileStream CreateFile(string path, bool overwrite = false)
+    /// <exception cref="UnauthorizedAccessException">Access is denied.</exception>
+    public static FileStream CreateFile(string path)
     {
-        var options = new FileStreamOptions
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite };
+        if (!OperatingSystem.IsWindows())
         {
-            Mode = overwrite ? FileMode.Create : FileMode.CreateNew,
-            Access = FileAccess.ReadWrite,
-        };
-        if (OperatingSystem.IsWindows())
-        {
-            return new FileStream(path, options);
+            // Setting the mode only afterward would let another user open the file first.
+            options.UnixCreateMode = OwnerReadWriteMode;
         }
 
-        // Setting the mode only afterward would let another user open the file first.
-        options.UnixCreateMode = OwnerReadWriteMode;
-        var existed = overwrite && File.Exists(path);
-        var file = new FileStream(path, options);
-        try
-        {
-            if (existed)
-            {
-                File.SetUnixFileMode(file.SafeFileHandle, OwnerReadWriteMode);
-            }
-
-            return file;
-        }
-        catch
-        {
-            file.Dispose();
-            throw;
-        }
+        return new FileStream(path, options);
     }
 
     /// <summary>

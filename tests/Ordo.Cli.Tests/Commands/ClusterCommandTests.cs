@@ -10,6 +10,16 @@ public sealed class ClusterCommandTests
     private static readonly ClusterInfo UnreachableLeader = CreateStatus(leader: 2, term: 2, "unreachable");
     private static readonly ClusterInfo Healthy = CreateStatus(leader: 2, term: 3, "leader");
 
+    [Theory]
+    [InlineData(true, "unreachable")]
+    [InlineData(false, "unknown")]
+    public void Silent_peer_is_unknown_while_etcd_is_down(bool isHealthy, string role)
+    {
+        var cluster = NoLeader with { Backend = new ClusterBackend("etcd", ["etcd:2379"], isHealthy, "") };
+        var members = ClusterCommand.MarkUnknownMembers(cluster).Members;
+        Assert.Equal(["follower", role], members.Select(member => member.Role));
+    }
+
     [Fact]
     public async Task Status_queries_the_next_member_while_some_are_unreachable() =>
         Assert.Same(Healthy, await FetchAsync(Member(NoLeader), Member(UnreachableLeader), Member(Healthy), Member()));

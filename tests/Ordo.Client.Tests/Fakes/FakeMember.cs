@@ -71,6 +71,9 @@ internal sealed class FakeMember : IAsyncDisposable
     /// <summary>Lets calls wait, except for streams.</summary>
     public Func<string, Task> BeforeUnaryCallHook { get; set; } = _ => Task.CompletedTask;
 
+    /// <summary>Delays the first message of a backup.</summary>
+    public Func<Task> BeforeBackupHook { get; set; } = () => Task.CompletedTask;
+
     /// <summary>Told of each call that came, except for streams.</summary>
     public Action<string> OnUnaryCallReceived { get; set; } = _ => { };
 
@@ -278,6 +281,17 @@ internal sealed class FakeMember : IAsyncDisposable
     {
         public override Task<DescribeReply> Describe(DescribeRequest request, ServerCallContext context) =>
             member.HandleUnaryCallAsync(context, member.CreateDescribeReply);
+
+        public override async Task Backup(
+            BackupRequest request,
+            IServerStreamWriter<BackupChunk> responseStream,
+            ServerCallContext context
+        )
+        {
+            await member.BeforeBackupHook().WaitAsync(context.CancellationToken);
+            var chunk = new BackupChunk { Data = Google.Protobuf.ByteString.CopyFromUtf8("backup") };
+            await responseStream.WriteAsync(chunk, context.CancellationToken);
+        }
 
         public override Task<ChangeMembersReply> ChangeMembers(
             ChangeMembersRequest request,

@@ -185,6 +185,14 @@ internal static class ReadmeSamples
         #endregion
     }
 
+    public static async Task TrimAsync(IOrdoClient client)
+    {
+        #region Trimming
+        TopicInfo trimmed = await client.GetTopic("prices").TrimAsync(before: new TopicCursor(1000));
+        Console.WriteLine($"The topic now starts at offset {trimmed.FirstOffset}.");
+        #endregion
+    }
+
     #region Your own state
     public sealed record Increment(string Name, int Amount);
 
@@ -208,6 +216,14 @@ internal static class ReadmeSamples
         Assert.Equal((1, 1), (newValue, localValue));
     }
 
+    public static async Task CreateRegisterAsync(IOrdoClient client)
+    {
+        #region Creating a register
+        var format = new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year);
+        await client.GetSequence("invoices").CreateAsync(format);
+        #endregion
+    }
+
     public static async Task ArchiveAsync(IOrdoClient client, Func<IReadOnlyList<RegisterEntry>, Task> saveDurably)
     {
         #region Registers
@@ -225,14 +241,20 @@ internal static class ReadmeSamples
         #endregion
     }
 
-    public static async Task AdministerAsync(IOrdoClient client)
+    public static async Task AdministerAsync(IOrdoClient client, string endpoint, Func<string, Task> saveToken)
     {
         #region Administration
-        var token = OrdoAdmin.GenerateToken(); // store it first: the cluster keeps only its hash
-        await client.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, token);
+        var adminToken = OrdoAdmin.GenerateToken();
+        await saveToken(adminToken); // The cluster keeps only its hash.
+        await client.Admin.GrantAsync("admin", new UserPermissions { Admin = [""] }, adminToken);
+
+        await using var admin = new OrdoClient(new OrdoClientOptions { Endpoints = [endpoint], Token = adminToken });
+        var shopToken = OrdoAdmin.GenerateToken();
+        await saveToken(shopToken);
+        await admin.Admin.GrantAsync("shop", new UserPermissions { Write = ["shop."] }, shopToken);
 
         await using var backup = File.Create("ordo.backup");
-        await client.Admin.BackupAsync(backup);
+        await admin.Admin.BackupAsync(backup);
         #endregion
     }
 }

@@ -33,6 +33,24 @@ public sealed class MemberFailureTests
     }
 
     [Fact]
+    public async Task Backup_fails_over_from_a_hung_member()
+    {
+        await using var harness = await ClientHarness.StartAsync(members: 2, options =>
+            options.StallTimeout = ClientHarness.ShortStallTimeout
+        );
+        var attempts = 0;
+        foreach (var member in harness.FakeMembers)
+        {
+            member.BeforeBackupHook = () =>
+                Interlocked.Increment(ref attempts) == 1 ? new TaskCompletionSource().Task : Task.CompletedTask;
+        }
+
+        using var backup = new MemoryStream();
+        await harness.Client.Admin.BackupAsync(backup, cancellationToken: TestContext.Current.CancellationToken);
+        Assert.Equal("backup"u8.ToArray(), backup.ToArray());
+    }
+
+    [Fact]
     public async Task Fails_over_to_a_discovered_member()
     {
         await using var harness = await ClientHarness.StartAsync(members: 3, options => options.Endpoints.RemoveAt(2));

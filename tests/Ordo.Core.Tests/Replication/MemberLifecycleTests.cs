@@ -24,6 +24,21 @@ public sealed class MemberLifecycleTests : IDisposable
     }
 
     [Fact]
+    public void Corrupt_member_survives_a_newer_configuration_on_a_full_disk()
+    {
+        var lifecycle = Recover(memberCount: 3);
+        lifecycle.OnStorageCorrupt(new CorruptSnapshotException("snapshot", 0, "wrong checksum"), StartTime);
+        lifecycle.OnStorageClosed(StartTime);
+        var newer = _directory.Identity.Configuration! with { Version = 5 };
+        _disk.CapacityBytes = 0;
+
+        lifecycle.HandleHandshake(CreatePeerHandshake(2) with { SenderConfiguration = newer }, StartTime);
+        Assert.Equal(MemberPhase.WaitingForCluster, lifecycle.Status.Phase);
+        Assert.Equal(newer.Version, lifecycle.Status.Identity.Configuration!.Version);
+        Assert.NotEqual(newer.Version, _directory.Identity.Configuration!.Version);
+    }
+
+    [Fact]
     public void Member_starts_as_soon_as_all_peers_have_completed_a_handshake()
     {
         var lifecycle = Recover(memberCount: 3);

@@ -61,6 +61,25 @@ public sealed class MemberTests
         var callback = cluster.SubmitCommand(new MemberId(1), NextIdCommand, deadlineMs: 700);
         cluster.RunUntil(() => callback.Failure is not null);
         Assert.Equal(FailureKind.Unavailable, callback.Failure!.Value.Kind);
+        var outage = cluster[new MemberId(1)].LogBackend.Health.Outage!;
+        Assert.EndsWith(outage, callback.Failure.Value.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Shutdown_does_not_wait_for_a_failed_final_snapshot()
+    {
+        var cluster = StartClusterWithLeader();
+        var callback = cluster.SubmitCommand(cluster.LeaderId, NextIdCommand);
+        cluster.RunUntil(() => callback.Result is not null);
+        var member = cluster[cluster.LeaderId];
+        var time = new StepTime(new Instant(cluster.NowMicroseconds), ThreeMemberCluster.StartUnixMs);
+        member.Step(time, [new SaveFinalSnapshotInput()]);
+        member.EndStep();
+        Assert.Equal(ShutdownProgress.None, member.ShutdownProgress);
+
+        member.Step(time, [new SnapshotSavedInput(member.AppliedIndex, Succeeded: false)]);
+        member.EndStep();
+        Assert.Equal(ShutdownProgress.FinalSnapshotEnded, member.ShutdownProgress);
     }
 
     [Fact]

@@ -102,6 +102,10 @@ public sealed class CommandCodecTests
             "31" + "0161" + "01" + "05" + "E807" + "00" + "01",
             new SetTopicCommand("a", new TopicRetention(5, 1000, RequireCheckpoint: true), IsUpdate: true)
         );
+        AssertTopicCommandEncoding(
+            "38" + "0161" + "0105" + "00" + "00" + "0100",
+            new UpdateRetentionCommand("a", MaxMessages: 5, RequireCheckpoint: false)
+        );
         AssertTopicCommandEncoding("32" + "0161", new RemoveTopicCommand("a"));
         AssertTopicCommandEncoding(
             "33" + "0161" + "0172" + "07" + "00" + "09",

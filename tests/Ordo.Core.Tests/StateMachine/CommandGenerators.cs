@@ -64,7 +64,7 @@ internal static class CommandGenerators
     }
 
     private static Command NextCommand(SeededRandom random) =>
-        random.Next(25) switch
+        random.Next(26) switch
         {
             0 => new NextIdsCommand(
                 NextName(random),
@@ -173,6 +173,13 @@ internal static class CommandGenerators
                 random.NextBool(0.5)
             ),
             23 => new TrimTopicCommand(NextName(random), NextPositiveInt64(random), random.NextUInt64()),
+            24 => new UpdateRetentionCommand(
+                NextName(random),
+                random.NextBool(0.5) ? NextPositiveInt64(random) : null,
+                random.NextBool(0.5) ? NextPositiveInt64(random) : null,
+                random.NextBool(0.5) ? random.NextInRange(0, CommandCodec.MaxUnixTimeMs) : null,
+                random.NextBool(0.5) ? random.NextBool(0.5) : null
+            ),
             _ => new PublishCommand(
                 NextName(random),
                 [

@@ -34,6 +34,7 @@ internal sealed class RandomTopicWorkload(ulong seed)
             ),
             0 => new RaiseFeatureLevelCommand(FeatureLevel.Initial),
             1 when _random.NextBool(0.3) => new RemoveTopicCommand(NextName()),
+            4 => NextRetentionUpdate(NextRetention()),
             < 5 => new SetTopicCommand(NextName(), NextRetention(), _random.NextBool(0.7)),
             < 9 => new SetConsumerOffsetCommand(
                 NextName(),
@@ -78,6 +79,15 @@ internal sealed class RandomTopicWorkload(ulong seed)
         );
         return retention with { RequireCheckpoint = retention.MaxBytes % 5 == 1 };
     }
+
+    private UpdateRetentionCommand NextRetentionUpdate(TopicRetention retention) =>
+        new(
+            NextName(),
+            _random.NextBool(0.5) ? retention.MaxMessages : null,
+            _random.NextBool(0.5) ? retention.MaxBytes : null,
+            _random.NextBool(0.5) ? retention.MaxAgeMs : null,
+            _random.NextBool(0.5) ? retention.RequireCheckpoint : null
+        );
 
     private MessageContent NextMessage() => new(NextBytes(50), _random.NextBool(0.5) ? "" : "text/plain");
 

@@ -27,11 +27,12 @@ public sealed class ReferenceStateModelTests
         );
     }
 
-    /// <summary>The model has no users, restores or registers, and its commands carry no topic IDs.</summary>
+    /// <summary>The model has no users, restores or registers, and its commands are small and carry no topic IDs.</summary>
     private static bool IsOutsideModel(CommandStatus status) =>
         status
             is CommandStatus.Unauthenticated
                 or CommandStatus.Forbidden
+                or CommandStatus.CheckpointTooLarge
                 or CommandStatus.TopicReplaced
                 or (>= CommandStatus.UserNotFound and < CommandStatus.SequenceNotFound)
                 or (>= CommandStatus.FencedAfterRestore and < CommandStatus.TopicNotFound);

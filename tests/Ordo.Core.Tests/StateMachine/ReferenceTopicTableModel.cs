@@ -108,6 +108,8 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
                 return CommandResult.FromStatus(CommandStatus.Ok);
             case SetTopicCommand set:
                 return SetTopic(set, wallClockMs, context);
+            case UpdateRetentionCommand update:
+                return ExecuteOnTopic(update.TopicName, topic => topic.UpdateRetention(update, context.ClusterTimeMs));
             case RemoveTopicCommand remove:
                 return CommandResult.FromStatus(
                     _topics.Remove(remove.TopicName) ? CommandStatus.Ok : CommandStatus.TopicNotFound
@@ -402,6 +404,18 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             }
 
             return trimCount;
+        }
+
+        public CommandResult UpdateRetention(UpdateRetentionCommand update, long timeMs)
+        {
+            Retention = new TopicRetention(
+                update.MaxMessages ?? Retention.MaxMessages,
+                update.MaxBytes ?? Retention.MaxBytes,
+                update.MaxAgeMs ?? Retention.MaxAgeMs,
+                update.RequireCheckpoint ?? Retention.RequireCheckpoint
+            );
+            TrimMessages(timeMs);
+            return CommandResult.Ok();
         }
 
         public CommandResult TrimBefore(long offset)

@@ -9,6 +9,21 @@ public sealed class TopicCheckpointTests
     private readonly TopicDriver _topicDriver = new();
 
     [Fact]
+    public void An_oversized_checkpoint_is_not_a_quota_error()
+    {
+        _topicDriver.SetRetention(default);
+        var data = new byte[TopicRules.MaxCheckpointPartBytes];
+        var maxParts = TopicRules.MaxCheckpointBytes / data.Length;
+        for (var part = 0; part <= maxParts; part++)
+        {
+            Assert.Equal(
+                part < maxParts ? CommandStatus.Ok : CommandStatus.CheckpointTooLarge,
+                _topicDriver.Apply(new CheckpointPartCommand("t", UploadId: 1, part, data)).Status
+            );
+        }
+    }
+
+    [Fact]
     public void Checkpoint_is_visible_only_after_it_is_sealed()
     {
         _topicDriver.Publish("a", "b");

@@ -5,7 +5,7 @@ public sealed class ValidationRulesTests
     [Theory]
     [InlineData("a")]
     [InlineData("invoices.2026:EU_west-1")]
-    public void Accepts_valid_names(string name) => Assert.Null(ResourceNameRules.Validate(name));
+    public void Accepts_valid_names(string name) => Assert.Null(SequenceRules.ValidateName(name));
 
     [Theory]
     [InlineData(null)]
@@ -18,7 +18,7 @@ public sealed class ValidationRulesTests
     public void Rejects_invalid_names_and_states_the_rule(string? name) =>
         Assert.Equal(
             "A sequence name must be 1 to 200 characters out of A-Z a-z 0-9 . _ : -",
-            ResourceNameRules.Validate(name)
+            SequenceRules.ValidateName(name)
         );
 
     [Theory]
@@ -42,8 +42,8 @@ public sealed class ValidationRulesTests
     [Fact]
     public void Names_and_keys_are_limited_to_200_characters()
     {
-        Assert.Null(ResourceNameRules.Validate(new string('a', 200)));
-        Assert.NotNull(ResourceNameRules.Validate(new string('a', 201)));
+        Assert.Null(SequenceRules.ValidateName(new string('a', 200)));
+        Assert.NotNull(SequenceRules.ValidateName(new string('a', 201)));
         Assert.Null(IdempotencyKeyRules.Validate(new string('k', 200)));
         Assert.NotNull(IdempotencyKeyRules.Validate(new string('k', 201)));
     }

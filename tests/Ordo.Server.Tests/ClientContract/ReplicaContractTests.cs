@@ -1,3 +1,4 @@
+using System.Reflection;
 using Ordo.Client;
 using Ordo.Server.Tests.Topics;
 
@@ -35,6 +36,19 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
             (50, 50),
             (replica.Read(state => state.Counters["a"]), otherReplica.Read(state => state.Counters["a"]))
         );
+    }
+
+    [Theory]
+    [ClassData(typeof(AllTransports))]
+    public async Task Skipped_command_ends_the_wait_of_its_submitter(Transport transport)
+    {
+        var topic = DispatchProxy.Create<ITopic, SkippingTopic>();
+        ((SkippingTopic)topic).Inner = clients.GetClient(transport).GetTopic($"skipped-{transport}");
+        await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
+        var exception = await Assert.ThrowsAsync<OrdoResultExpiredException>(() =>
+            replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken)
+        );
+        Assert.Equal(1, exception.Offset);
     }
 
     [Theory]
@@ -252,6 +266,20 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         {
             Counters[command.Name] = Counters.GetValueOrDefault(command.Name) + command.By;
             return command.By < 0 ? throw new ArgumentException("No negative counts.") : Counters[command.Name];
+        }
+    }
+
+    /// <summary>A topic whose messages have all been skipped by the time they are read.</summary>
+    public class SkippingTopic : DispatchProxy
+    {
+        public ITopic? Inner { get; set; }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+        {
+            var result = targetMethod?.Invoke(Inner, args);
+            return result is IAsyncEnumerable<TopicMessage> messages
+                ? messages.Select(message => message with { IsSkipped = true })
+                : result;
         }
     }
 }

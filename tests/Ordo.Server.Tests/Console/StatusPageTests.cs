@@ -126,7 +126,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
             const sequences = [{ name: 'n'.repeat(200), last: 1, step: 1 }, { name: 'a', last: 9007199254740991, step: 1000000000 }];
             const [rates, latencies] = [Array(360).fill(123456.78), Array(360).fill(12345.67)];
             const series = { intervalMs: 10000, ids: rates, messages: rates, p50Ms: latencies, p99Ms: latencies, leader: rates.map((_, index) => index % 256) };
-            window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members }, 'status.json': series })[path] ?? { sequences } });
+            window.fetch = async path => ({ ok: true, json: async () => ({ 'v1/cluster': { leader: 1, term: 1, members, backend: { name: 'raft', endpoints: [], healthy: true } }, 'status.json': series })[path] ?? { sequences } });
             """;
         var (page, style) = ((await _api.GetAsync("/")).BodyText, (await _api.GetAsync("/status.css")).BodyText);
         var (script, charts) = (

@@ -25,7 +25,7 @@ public sealed class EmbeddedOptionsLoaderTests
                 Members = options.Members,
                 DataDirectory = options.DataDirectory,
                 Bootstrap = true,
-                SettingNamePrefixInMessages = "Ordo:",
+                IsEmbedded = true,
             },
             options
         );
@@ -68,7 +68,7 @@ public sealed class EmbeddedOptionsLoaderTests
                 Bootstrap = false,
                 ApiPort = 8080,
                 Timeout = TimeSpan.FromSeconds(3),
-                SettingNamePrefixInMessages = "Ordo:",
+                IsEmbedded = true,
                 ListenAddress = "*",
                 ElectionTimeoutMin = TimeSpan.FromMilliseconds(100),
                 ElectionTimeoutMax = TimeSpan.FromMilliseconds(200),

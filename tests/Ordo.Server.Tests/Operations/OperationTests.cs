@@ -294,6 +294,75 @@ public abstract class OperationTests(SingleMemberFixture member) : IClassFixture
     }
 
     [Fact]
+    public async Task A_retried_update_succeeds_after_another_update_and_after_a_removal()
+    {
+        var topics = new TopicsClient(Invoker);
+        await PublishAsync(topics, "retried", count: 1);
+        var session = await new Sequences.SequencesClient(Invoker).OpenSessionAsync(new OpenSessionRequest(), Options);
+        var update = new UpdateRetentionRequest
+        {
+            Name = "retried",
+            MaxMessages = 5,
+            Session = new SessionRequest
+            {
+                SessionId = session.SessionId,
+                Number = 1,
+                LowestPending = 1,
+            },
+        };
+        await topics.UpdateRetentionAsync(update, Options);
+        await topics.UpdateRetentionAsync(new UpdateRetentionRequest { Name = "retried", MaxBytes = 900 }, Options);
+
+        var topic = await topics.UpdateRetentionAsync(update, Options);
+        Assert.Equal(new TopicRetention { MaxMessages = 5, MaxBytes = 900 }, topic.Retention);
+
+        await topics.RemoveAsync(new RemoveRequest { Name = "retried" }, Options);
+        var removed = await topics.UpdateRetentionAsync(update, Options);
+        Assert.Equal(("retried", 0UL), (removed.Name, removed.Id));
+    }
+
+    [Fact]
+    public async Task A_subscription_that_waits_for_its_topic_creates_its_consumer()
+    {
+        var topics = new TopicsClient(Invoker);
+        var request = new SubscribeRequest
+        {
+            Topic = "awaited",
+            Consumer = "worker",
+            WaitForTopic = true,
+            ConfirmStart = true,
+        };
+        using var call = topics.Subscribe(request, Options);
+        Assert.True(await call.ResponseStream.MoveNext(Cancellation));
+        await PublishAsync(topics, "awaited", count: 1);
+        Assert.True(await call.ResponseStream.MoveNext(Cancellation));
+
+        var topic = await topics.GetAsync(new GetTopicRequest { Name = "awaited" }, Options);
+        Assert.Equal(1, topic.Consumers["worker"]);
+    }
+
+    [Fact]
+    public async Task Errors_do_not_repeat_oversized_input()
+    {
+        var text = new string('x', 70_000);
+        var request = new CreateRegisterRequest
+        {
+            Name = "oversized",
+            Format = "{yyyy}-{id}",
+            Period = "year",
+            PeriodStartIds = { [text] = 1 },
+        };
+        var failure = await AssertFailsAsync(
+            StatusCode.InvalidArgument,
+            "invalid",
+            new Protocol.V1.Registers.RegistersClient(Invoker).CreateAsync(request, Options).ResponseAsync
+        );
+        Assert.Equal("Invalid period. Use a name such as 2026.", failure.Status.Detail);
+        var denial = Caller.CreateForbiddenError("The user", StateMachine.Permission.Read, text);
+        Assert.InRange(denial.Message.Length, 1, 500);
+    }
+
+    [Fact]
     public async Task A_checkpoint_can_be_downloaded_once_it_is_saved()
     {
         var topics = new TopicsClient(Invoker);

@@ -21,6 +21,40 @@ public sealed class MemberHostTests : IDisposable
     private readonly FakeTimeProvider _timeProvider = new();
 
     [Fact]
+    public async Task Stops_despite_a_hung_identity_write()
+    {
+        var cancellation = TestContext.Current.CancellationToken;
+        var disk = new ObservableDisk(_disk);
+        var host = InitializeDirectoryAndStartHost(members: 3, disk);
+        var pending = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
+        var rollback = CreatePeerHandshake(host, new IncarnationRecord(ulong.MaxValue, RecordNumber: 1));
+        var (flushStarted, resumeFlush) = (CreateCompletionSource(), CreateCompletionSource());
+        var handshakeThread = new Thread(() => host.Peers.HandleHandshake(rollback)) { IsBackground = true };
+        disk.OnFlush = () =>
+        {
+            if (Thread.CurrentThread == handshakeThread)
+            {
+                flushStarted.TrySetResult();
+                resumeFlush.Task.Wait(cancellation);
+            }
+        };
+        handshakeThread.Start();
+        try
+        {
+            await flushStarted.Task.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation);
+            await host.DisposeAsync().AsTask().WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation);
+            Assert.NotNull((await pending.WaitAsync(MemberInputRecorder.DefaultWaitTimeout, cancellation)).Failure);
+            Assert.Throws<DirectoryLockedException>(() => StorageLock.Acquire(_disk));
+        }
+        finally
+        {
+            resumeFlush.SetResult();
+        }
+
+        await Eventually.TrueAsync("the directory is free", () => _disk.TryLockFile(StorageLock.FileName) is not null);
+    }
+
+    [Fact]
     public async Task Stopping_fails_requests_that_wait_for_a_leader()
     {
         await using var host = InitializeDirectoryAndStartHost(members: 3);

@@ -182,6 +182,7 @@ internal sealed class InvariantCheckers
         {
             PublishCommand publish => publish.TopicName,
             SetTopicCommand set => set.TopicName,
+            UpdateRetentionCommand update => update.TopicName,
             SealCheckpointCommand seal => seal.TopicName,
             _ => null,
         };

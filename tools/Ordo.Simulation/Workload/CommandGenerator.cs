@@ -74,6 +74,7 @@ internal sealed class CommandGenerator
                 )
             ),
             (2, _ => new SetTopicCommand(PickTopicName(), PickRetention(), IsUpdate: _random.NextBool(0.7))),
+            (1, _ => new UpdateRetentionCommand(PickTopicName(), MaxMessages: PickOneOf(0, 2, 10))),
             (1, _ => new RemoveTopicCommand(PickTopicName())),
             (1, _ => new SetConsumerOffsetCommand(
                 PickTopicName(),

@@ -64,7 +64,7 @@ internal sealed class EtcdSnapshotTransfer(
             catch (CorruptFileException corruption)
             {
                 // The member writes a new snapshot, which a later call uploads.
-                context.PostInput(new DiskCorruptionFoundInput(corruption.MessageWithoutAdvice));
+                context.ReportCorruption(corruption.MessageWithoutAdvice);
             }
         }
     }

@@ -34,7 +34,7 @@ internal static class RequestBody
     /// <summary>Rejects any body except the empty object, which many libraries send when they have none.</summary>
     public static async ValueTask RequireEmptyAsync(HttpRequest request)
     {
-        var body = await ReadAsync(request, maxBytes: null);
+        var body = new ReadOnlySequence<byte>(await ReadAsync(request, maxBytes: null));
         if (body.IsEmpty || (IsJson(request, body) && IsEmptyObject(body)))
         {
             return;
@@ -48,24 +48,22 @@ internal static class RequestBody
     /// <summary>Reads a JSON body without parsing it. The result is empty if there is no body.</summary>
     public static async ValueTask<ReadOnlySequence<byte>> ReadJsonAsync(HttpRequest request)
     {
-        var body = await ReadAsync(request, maxBytes: null);
+        var body = new ReadOnlySequence<byte>(await ReadAsync(request, maxBytes: null));
         return body.IsEmpty || IsJson(request, body)
             ? body
             : throw UnsupportedMediaType("This request takes JSON. Send it with Content-Type application/json.");
     }
 
-    /// <summary>
-    /// Reads a whole body. The bytes stay in the server's buffers, and are valid until the request ends.
-    /// </summary>
+    /// <summary>Reads a whole body.</summary>
     /// <param name="maxBytes">The size limit, or null for the <see cref="JsonBodyLimit"/>.</param>
-    public static async ValueTask<ReadOnlySequence<byte>> ReadAsync(HttpRequest request, int? maxBytes)
+    public static async ValueTask<byte[]> ReadAsync(HttpRequest request, int? maxBytes)
     {
         if (
             request.ContentLength == 0
             || request.HttpContext.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false }
         )
         {
-            return ReadOnlySequence<byte>.Empty;
+            return [];
         }
 
         var limit = maxBytes ?? request.HttpContext.RequestServices.GetRequiredService<JsonBodyLimit>().MaxBytes;
@@ -74,20 +72,22 @@ internal static class RequestBody
         while (true)
         {
             var read = await ReadAvailableAsync(request, limit);
-            request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-            RequireWithinLimit(read.Buffer.Length, limit);
-            if (
-                !isReserved
-                && (request.ContentLength ?? read.Buffer.Length) > RequestMemoryLimiter.MaxBytesWithoutReservation
-            )
+            var length = read.Buffer.Length;
+            var body = read.IsCompleted && length <= limit ? read.Buffer.ToArray() : null;
+
+            // A complete body must be consumed. Otherwise Kestrel's read stays open if the client disconnects, and
+            // Kestrel logs a stack trace when it looks for the next request.
+            request.BodyReader.AdvanceTo(read.IsCompleted ? read.Buffer.End : read.Buffer.Start, read.Buffer.End);
+            RequireWithinLimit(length, limit);
+            if (!isReserved && (request.ContentLength ?? length) > RequestMemoryLimiter.MaxBytesWithoutReservation)
             {
                 ReserveUntilRequestEnds(request.HttpContext, request.ContentLength ?? limit);
                 isReserved = true;
             }
 
-            if (read.IsCompleted)
+            if (body is not null)
             {
-                return read.Buffer;
+                return body;
             }
         }
     }

@@ -96,9 +96,9 @@ internal sealed class OperationCall(OperationHost host, Caller caller) : IDispos
     }
 
     /// <summary>Reads the reply to a command that this call has applied.</summary>
-    public async ValueTask<OperationResult<T>> ReadAfterCommandAsync<T>(Func<IStateView, OperationResult<T>> read)
+    public async ValueTask<OperationResult<T>> ReadAfterCommandAsync<T>(Func<IStateView, T> read)
     {
-        var result = await ReadAgainAsync(read);
+        var result = await ReadAgainAsync<T>(state => read(state));
 
         // "Unavailable" would tell the client that nothing happened.
         return result.Error is { Code: OrdoErrorCode.Unavailable } error

@@ -33,6 +33,10 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     public Func<TRequest, CommandResult, TReply> ToReply { get; init; } = static (_, _) => new TReply();
 
     /// <summary>Completes the reply from the state after the command, if the result alone is not enough.</summary>
+    /// <remarks>
+    /// A later command may have removed the resource. An error would claim that nothing changed, so the client then
+    /// receives the reply of <see cref="ToReply"/> instead.
+    /// </remarks>
     public Func<TRequest, TReply, IStateView, OperationResult<TReply>>? CompleteReply { get; init; }
 
     /// <summary>Replaces the message of one error with a more precise one, based on the current state.</summary>
@@ -59,7 +63,7 @@ internal sealed class CommandOperation<TRequest, TReply>(ServiceDescriptor servi
     }
 
     private ValueTask<OperationResult<TReply>> CompleteAsync(TRequest request, TReply reply, OperationCall call) =>
-        call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state));
+        call.ReadAfterCommandAsync(state => CompleteReply!(request, reply, state).Value ?? reply);
 
     private async ValueTask<OperationError> ExplainAsync(OperationError error, TRequest request, OperationCall call)
     {

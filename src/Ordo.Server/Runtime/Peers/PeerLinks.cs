@@ -72,7 +72,7 @@ internal sealed class PeerLinks(
             }
         }
 
-        _linkDisposalTasks.AddRange(_links.Values.Except(links.Values).Select(link => link.DisposeAsync().AsTask()));
+        StartDisposing(_links.Values.Except(links.Values));
         Volatile.Write(ref _links, links.ToFrozenDictionary());
     }
 
@@ -80,7 +80,7 @@ internal sealed class PeerLinks(
     public void ReconnectAll()
     {
         var links = _links.ToFrozenDictionary(link => link.Key, link => dial(link.Key, link.Value.CandidateEndpoints));
-        _linkDisposalTasks.AddRange(_links.Values.Select(link => link.DisposeAsync().AsTask()));
+        StartDisposing(_links.Values);
         Volatile.Write(ref _links, links);
     }
 
@@ -110,6 +110,12 @@ internal sealed class PeerLinks(
         }
 
         await Task.WhenAll(_linkDisposalTasks);
+    }
+
+    private void StartDisposing(IEnumerable<PeerLink> links)
+    {
+        _linkDisposalTasks.RemoveAll(task => task.IsCompletedSuccessfully);
+        _linkDisposalTasks.AddRange(links.Select(link => link.DisposeAsync().AsTask()));
     }
 
     private List<DnsEndPoint> GetEndpoints(int member, string peerAddress)

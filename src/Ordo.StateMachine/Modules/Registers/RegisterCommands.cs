@@ -45,7 +45,7 @@ public sealed record CreateRegisterCommand(
         new(kind: 80, Permission.Write, Read);
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(RegisterName)
+        SequenceRules.ValidateName(RegisterName)
         ?? PeriodRule.Validate()
         ?? NumberFormat.Validate(FormatPattern, PeriodRule)
         ?? SequenceRules.ValidateStartId(StartId)
@@ -106,11 +106,17 @@ public sealed record CreateRegisterCommand(
         return startIds.Count == 0 ? command : command with { StartIdsByPeriodName = startIds };
     }
 
-    private string? ValidatePeriodStartId(KeyValuePair<string, long> start) =>
-        PeriodRule.TryParsePeriodName(start.Key, out _)
-            ? SequenceRules.ValidateStartId(start.Value)
-            : $"Invalid period '{start.Key}'. Use a name such as "
-                + $"{PeriodRule.GetPeriodName(PeriodRule.GetPeriodStartDate(new DateOnly(2026, 12, 31)))}.";
+    private string? ValidatePeriodStartId(KeyValuePair<string, long> start)
+    {
+        if (PeriodRule.TryParsePeriodName(start.Key, out _))
+        {
+            return SequenceRules.ValidateStartId(start.Value);
+        }
+
+        var period = start.Key.Length <= ResourceNameRules.MaxLength ? $"period '{start.Key}'" : "period";
+        var example = PeriodRule.GetPeriodName(PeriodRule.GetPeriodStartDate(new DateOnly(2026, 12, 31)));
+        return $"Invalid {period}. Use a name such as {example}.";
+    }
 }
 
 /// <summary>Changes the format, starting with the first period after those that have valid numbers.</summary>
@@ -121,7 +127,7 @@ public sealed record SetFormatCommand(string RegisterName, string FormatPattern)
 
     // The period rule is not known here, so the date fields are checked when the command is applied.
     public override string? Validate() =>
-        ResourceNameRules.Validate(RegisterName)
+        SequenceRules.ValidateName(RegisterName)
         ?? NumberFormat.Validate(FormatPattern, new PeriodRule(PeriodKind.None));
 
     internal override CommandDefinition GetDefinition() => Definition;
@@ -152,7 +158,7 @@ public sealed record IssueNumbersCommand(
         };
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(RegisterName)
+        SequenceRules.ValidateName(RegisterName)
         ?? PeriodRule.ValidateDate(DocumentDate)
         ?? (
             Count is >= 1 and <= MaxNumbersPerCommand
@@ -182,7 +188,7 @@ public sealed record VoidNumberCommand(string RegisterName, string FormattedNumb
         );
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(RegisterName)
+        SequenceRules.ValidateName(RegisterName)
         ?? (
             FormattedNumberOrId is { Length: > 0 and <= 2 * NumberFormat.MaxPatternLength }
                 ? null
@@ -207,7 +213,7 @@ public sealed record ClosePeriodCommand(string RegisterName, string PeriodName, 
         new(kind: 84, Permission.Admin, static (name, ref reader) => new(name, reader.ReadString(), reader.ReadBool()));
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(RegisterName)
+        SequenceRules.ValidateName(RegisterName)
         ?? (
             PeriodName is { Length: > 0 and <= NumberFormat.MaxPatternLength }
                 ? null
@@ -237,7 +243,7 @@ public sealed record ArchiveNumbersCommand(string RegisterName, string PeriodNam
         );
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(RegisterName)
+        SequenceRules.ValidateName(RegisterName)
         ?? (
             PeriodName is { Length: <= NumberFormat.MaxPatternLength }
                 ? null

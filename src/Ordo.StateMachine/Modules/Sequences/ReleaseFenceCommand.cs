@@ -39,7 +39,7 @@ public sealed record ReleaseFenceCommand(string SequenceName, long LastUsedId = 
     internal static CommandDefinition<ReleaseFenceCommand> Definition { get; } = new(kind: 5, Permission.Admin, Read);
 
     public override string? Validate() =>
-        (SequenceName.Length == 0 ? null : ResourceNameRules.Validate(SequenceName))
+        (SequenceName.Length == 0 ? null : SequenceRules.ValidateName(SequenceName))
         ?? (
             AllowNewNamesOrPeriods && (LastUsedId != 0 || SkipIdCount != 0 || LastUsedNumbers.Count > 0)
                 ? "allowNew cannot be combined with above or advance. Send separate requests."

@@ -61,7 +61,7 @@ public readonly record struct RestoreFence(
             (RestoreFenceState)reader.ReadByte(),
             (long)reader.ReadVarUInt64()
         );
-        var isValidScope = name.Length == 0 ? !hasPeriod : ResourceNameRules.Validate(name) is null;
+        var isValidScope = name.Length == 0 ? !hasPeriod : SequenceRules.ValidateName(name) is null;
         if (
             !isValidScope
             || (!hasPeriod && day != default)

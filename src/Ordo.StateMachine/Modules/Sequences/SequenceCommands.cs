@@ -24,7 +24,7 @@ public sealed record NextIdsCommand(
         };
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(Name)
+        SequenceRules.ValidateName(Name)
         ?? SequenceRules.ValidateIdCount(Count)
         ?? (IdempotencyKey is null ? null : IdempotencyKeyRules.Validate(IdempotencyKey));
 
@@ -75,7 +75,7 @@ public sealed record CreateSequenceCommand(
         );
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(Name)
+        SequenceRules.ValidateName(Name)
         ?? SequenceRules.ValidateStartId(StartId)
         ?? SequenceRules.ValidateStep(Step)
         ?? (IdempotencyKeyRetentionMs is { } retention ? IdempotencyKeyRules.ValidateRetention(retention) : null);
@@ -112,7 +112,7 @@ public sealed record SetKeyRetentionCommand(string Name, long IdempotencyKeyRete
         new(kind: 4, Permission.Admin, static (name, ref reader) => new(name, (long)reader.ReadVarUInt64()));
 
     public override string? Validate() =>
-        ResourceNameRules.Validate(Name) ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs);
+        SequenceRules.ValidateName(Name) ?? IdempotencyKeyRules.ValidateRetention(IdempotencyKeyRetentionMs);
 
     public override IEnumerable<(string Name, object Value)> DescribeFields() =>
         [("keyRetentionMs", IdempotencyKeyRetentionMs)];
@@ -133,7 +133,7 @@ public sealed record RemoveSequenceCommand(string Name) : Command
     internal static CommandDefinition<RemoveSequenceCommand> Definition { get; } =
         new(kind: 3, Permission.Admin, static (name, ref _) => new(name));
 
-    public override string? Validate() => ResourceNameRules.Validate(Name);
+    public override string? Validate() => SequenceRules.ValidateName(Name);
 
     internal override CommandDefinition GetDefinition() => Definition;
 }

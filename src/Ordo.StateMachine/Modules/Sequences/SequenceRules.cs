@@ -8,6 +8,8 @@ public static class SequenceRules
 
     public const long MaxStep = 1_000_000_000;
 
+    public static string? ValidateName(string? name) => ResourceNameRules.Validate(name, "sequence");
+
     public static string? ValidateIdCount(long count) =>
         count is >= 1 and <= MaxIdsPerCommand ? null : "A count must be 1 to 100000.";
 

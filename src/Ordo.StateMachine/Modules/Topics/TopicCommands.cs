@@ -142,6 +142,62 @@ public sealed record SetTopicCommand(string TopicName, TopicRetention Retention,
     }
 }
 
+/// <summary>Changes some retention limits of a topic. A limit that is null keeps its value.</summary>
+public sealed record UpdateRetentionCommand(
+    string TopicName,
+    long? MaxMessages = null,
+    long? MaxBytes = null,
+    long? MaxAgeMs = null,
+    bool? RequireCheckpoint = null
+) : TopicCommand(TopicName)
+{
+    internal static CommandDefinition<UpdateRetentionCommand> Definition { get; } =
+        new(kind: 56, Permission.Admin, static (name, ref reader) =>
+            new(
+                name,
+                ReadLimit(ref reader),
+                ReadLimit(ref reader),
+                ReadLimit(ref reader),
+                reader.ReadBool() ? reader.ReadBool() : null
+            )
+        );
+
+    public override string? Validate() => TopicRules.ValidateName(TopicName) ?? ApplyTo(default).Validate();
+
+    internal TopicRetention ApplyTo(TopicRetention current) =>
+        new(
+            MaxMessages ?? current.MaxMessages,
+            MaxBytes ?? current.MaxBytes,
+            MaxAgeMs ?? current.MaxAgeMs,
+            RequireCheckpoint ?? current.RequireCheckpoint
+        );
+
+    internal override CommandDefinition GetDefinition() => Definition;
+
+    internal override void WriteFields(ByteWriter writer)
+    {
+        WriteLimit(writer, MaxMessages);
+        WriteLimit(writer, MaxBytes);
+        WriteLimit(writer, MaxAgeMs);
+        writer.WriteBool(RequireCheckpoint.HasValue);
+        if (RequireCheckpoint is { } isRequired)
+        {
+            writer.WriteBool(isRequired);
+        }
+    }
+
+    private static long? ReadLimit(ref ByteReader reader) => reader.ReadBool() ? (long)reader.ReadVarUInt64() : null;
+
+    private static void WriteLimit(ByteWriter writer, long? limit)
+    {
+        writer.WriteBool(limit.HasValue);
+        if (limit is { } value)
+        {
+            writer.WriteVarUInt64((ulong)value);
+        }
+    }
+}
+
 /// <summary>Removes a topic with its messages, consumers, checkpoints and idempotency keys.</summary>
 public sealed record RemoveTopicCommand(string TopicName) : TopicCommand(TopicName)
 {

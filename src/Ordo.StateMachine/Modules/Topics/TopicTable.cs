@@ -55,6 +55,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
     {
         registry.AddInPlaceCommand(PublishCommand.Definition, Publish);
         registry.AddCommand(SetTopicCommand.Definition, CreateOrUpdate);
+        registry.AddCommand(UpdateRetentionCommand.Definition, UpdateRetention);
         registry.AddCommand(RemoveTopicCommand.Definition, Remove);
         registry.AddCommand(TrimTopicCommand.Definition, Trim);
         registry.AddCommand(SetConsumerOffsetCommand.Definition, SetConsumerOffset);
@@ -201,9 +202,25 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
                 : CommandResult.FromStatus(CommandStatus.ConfigurationMismatch);
         }
 
-        _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Retention = request.Retention });
-        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages);
+        SetRetention(topic, request.Retention, context);
         return CommandResult.Ok(new ConfiguredTopic(AlreadyExisted: true));
+    }
+
+    private CommandResult UpdateRetention(UpdateRetentionCommand request, CommandContext context)
+    {
+        if (!TryFindTopic(request.TopicName, topicId: 0, out var topic, out var notFound))
+        {
+            return notFound;
+        }
+
+        SetRetention(topic, request.ApplyTo(topic.Row.Retention), context);
+        return CommandResult.Ok();
+    }
+
+    private void SetRetention(Topic topic, TopicRetention retention, CommandContext context)
+    {
+        _contentHash.ReplaceRecordAndUpdateHash(ref topic.Row, topic.Row with { Retention = retention });
+        TrimMessages(topic, CountMessagesExceedingRetention(topic, 0, 0, context.ClusterTimeMs).Messages);
     }
 
     private CommandResult Create(string name, TopicRetention retention, CommandContext context)
@@ -399,7 +416,7 @@ internal sealed partial class TopicTable(ModuleServices services) : StateModule,
         long bytes = Checkpoint.PartHeaderBytes + request.Data.Length;
         if ((pendingUpload?.SizeBytes ?? 0) + bytes > TopicRules.MaxCheckpointBytes + TopicRules.MaxCheckpointPartBytes)
         {
-            return new ExceededQuota(QuotaResource.Messages, QuotaScope.Cluster).ToResult();
+            return CommandResult.FromStatus(CommandStatus.CheckpointTooLarge);
         }
 
         if (
