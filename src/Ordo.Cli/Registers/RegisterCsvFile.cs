@@ -1,3 +1,4 @@
+using System.Buffers;
 using Microsoft.VisualBasic.FileIO;
 using Ordo.Cli.Commands;
 using Ordo.Client;
@@ -11,6 +12,8 @@ internal static class RegisterCsvFile
 {
     private const string Header = "number,period,id,date,time,key,voided,reason\n";
     private const int ColumnCount = 8;
+
+    private static readonly SearchValues<char> CharactersThatNeedQuotes = SearchValues.Create(",;\t\"\n\r");
 
     /// <summary>Writes a register. Nothing is written if the read fails before its first page.</summary>
     /// <returns>The log position of the read, and the number of entries.</returns>
@@ -77,7 +80,7 @@ internal static class RegisterCsvFile
     }
 
     private static string Quote(string field) =>
-        field.AsSpan().ContainsAny(",;\t\"\n\r")
+        field.AsSpan().ContainsAny(CharactersThatNeedQuotes)
             ? $"\"{field.Replace("\"", "\"\"", StringComparison.Ordinal)}\""
             : field;
 

@@ -62,7 +62,9 @@ internal sealed class MemberHost : IAsyncDisposable
         _supervisor = new MemberSupervisor(_lifecycle, _services, loggerFactory, time);
         _gateway = new RequestGateway(_supervisor, Metrics);
         _membershipRequests = new MembershipRequests(_gateway, Peers, options, time);
+#pragma warning disable VSTHRD011 // The task runs on the thread pool, so it cannot wait for the context of a caller.
         _shutdown = new Lazy<Task>(() => Task.Run(_supervisor.ShutDownAsync));
+#pragma warning restore VSTHRD011
     }
 
     /// <summary>The ID of this member.</summary>

@@ -310,8 +310,8 @@ internal sealed class CommandGenerator
     }
 
     /// <summary>Only a member may raise the level further, because it knows which levels the others support.</summary>
-    private static Command GenerateRaiseFeatureLevel(IStateView state) =>
-        new RaiseFeatureLevelCommand(state.ClusterFeatureLevel);
+    private static RaiseFeatureLevelCommand GenerateRaiseFeatureLevel(IStateView state) =>
+        new(state.ClusterFeatureLevel);
 
     private SetAccessCommand GenerateSetAccess()
     {

@@ -17,7 +17,7 @@ internal sealed partial class TopicTable
     public TopicCursor BindCursorToTopicId(string name, TopicCursor cursor) =>
         cursor.TopicId == 0 && _topics.TryGet(name, out var topic) ? cursor with { TopicId = topic.Row.Id } : cursor;
 
-    public TopicPage? ReadPage(string name, TopicCursor cursor, int limit)
+    public TopicPage? ReadPage(string name, TopicCursor cursor, int limit = TopicRules.MaxPageMessages)
     {
         if (!_topics.TryGet(name, out var topic))
         {
