@@ -7,7 +7,7 @@ namespace Ordo.EndToEnd.Tests.Clusters;
 internal static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
-    private const string BaselineCommit = "HEAD";
+    private const string BaselineCommit = "4be3762249c2ad64de4366f89d53117ff13bc6dd";
 
     /// <summary>The program; skips the test where the repository lacks the commit.</summary>
     public static async Task<string> GetOrBuildExecutableAsync()
