@@ -261,6 +261,7 @@ internal sealed class UnaryCallInvoker(
                     onFailure(failure);
                 }
                 catch (OrdoOutcomeUnknownException)
+                    when (failure.ReasonCode != ProtocolMapper.ResponseDiscardedReasonCode)
                 {
                     // This write cannot be retried, but later calls must still fail over. Its attempt may have
                     // lasted for the whole call timeout, so compare with the stall timeout to detect a hung member.

@@ -78,7 +78,7 @@ public sealed class IdRequestStatisticsTests
         AdvanceClockAndRecordResponse(statistics, 41, 42, 200);
         Assert.Equal(
             "10.0/s · last 42 · 200 ms · 127.0.0.1:7410 · 1 stall up to 200 ms · 2 reconnects",
-            IdRequestStatisticsFormatter.FormatStatus(statistics, "127.0.0.1:7410", 2, null, 79)
+            IdRequestStatisticsFormatter.FormatStatus(statistics, "127.0.0.1:7410", 2, null, 80)
         );
         Assert.Equal(
             "10.0/s · last 42",

@@ -109,7 +109,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         var corruption = await _inputRecorder.ExpectNextInputAsync<DiskCorruptionFoundInput>();
         await _runner.WhenIdle;
         Assert.StartsWith(
-            corruption.Summary,
+            $"Found a corrupt file. {corruption.Summary}",
             Assert.Single(_logger.GetMessages(LogLevel.Warning)),
             StringComparison.Ordinal
         );
