@@ -3,8 +3,8 @@ using Microsoft.Playwright;
 namespace Ordo.Browser;
 
 /// <summary>
-/// What a browser complains of: an error of the page, a line on its console, or what its policy forbids, which Chromium
-/// says there, too.
+/// Collects a page's uncaught exceptions and its console errors and warnings, including content security policy
+/// violations.
 /// </summary>
 public sealed class BrowserErrorCollector
 {
@@ -25,10 +25,10 @@ public sealed class BrowserErrorCollector
         };
     }
 
-    /// <summary>Whether it may complain of requests that nobody answers.</summary>
+    /// <summary>Whether failed network requests are ignored.</summary>
     public bool IgnoreNetworkErrors { get; set; }
 
-    /// <summary>Fails a test whose page had any.</summary>
+    /// <summary>Fails the test if any error was collected.</summary>
     public void AssertNoErrors()
     {
         lock (_errors)

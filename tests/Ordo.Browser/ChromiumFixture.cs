@@ -3,15 +3,13 @@ using Ordo.TestSupport;
 
 namespace Ordo.Browser;
 
-/// <summary>The distribution's Chromium, one for all tests of a class.</summary>
+/// <summary>A Chromium instance that all tests of a class share.</summary>
 public sealed class ChromiumFixture : IAsyncLifetime
 {
-    /// <summary>Where the distribution's package puts it.</summary>
+    /// <summary>The path at which the Debian package installs Chromium.</summary>
     private const string ExecutablePath = "/usr/bin/chromium";
 
-    /// <summary>
-    /// Enough for a machine that does ten other things at once. What is waited for comes within a second otherwise.
-    /// </summary>
+    /// <summary>The timeout allows for a heavily loaded machine. Most waits take less than a second.</summary>
     private const float TimeoutMs = 60_000;
 
     private IPlaywright? _playwright;
@@ -36,7 +34,7 @@ public sealed class ChromiumFixture : IAsyncLifetime
         Assertions.SetDefaultExpectTimeout(TimeoutMs);
     }
 
-    /// <summary>A fresh page in a profile of its own.</summary>
+    /// <summary>Opens a page in a new, isolated browser context.</summary>
     public async Task<IPage> NewPageAsync(BrowserNewContextOptions? options = null)
     {
         Prerequisite.Require(_browser is not null, "the package chromium");

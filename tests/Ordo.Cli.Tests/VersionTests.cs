@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Cli.Tests;
 
-/// <summary>One file says which version this is; the program and each member tell it.</summary>
+/// <summary>The product version comes from <c>Directory.Build.props</c>.</summary>
 public sealed class VersionTests
 {
     [Fact]
@@ -18,6 +18,7 @@ public sealed class VersionTests
             .Descendants("VersionPrefix")
             .Single()
             .Value;
-        Assert.Equal(versionPrefix, ProductVersion.InformationalVersion.Split('+')[0]); // The commit stands behind it, where git knows one.
+        // A build from a Git checkout appends "+" and the commit hash.
+        Assert.Equal(versionPrefix, ProductVersion.InformationalVersion.Split('+')[0]);
     }
 }

@@ -9,9 +9,7 @@ using Ordo.Storage;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>
-/// A cluster is saved while it serves, and another one begins from what was saved: no number is given twice.
-/// </summary>
+/// <summary>Tests that a cluster restored from an online backup does not issue any ID twice.</summary>
 public sealed class BackupTests
 {
     [Fact]
@@ -28,7 +26,8 @@ public sealed class BackupTests
         );
         await cluster.RunOrdoAndGetOutputAsync("next", "invoices", "--count", "5");
 
-        Directory.CreateDirectory(Path.Combine(cluster.WorkingDirectory, "restored", "lost+found")); // As on a new ext4 volume.
+        // A new ext4 volume contains this directory.
+        Directory.CreateDirectory(Path.Combine(cluster.WorkingDirectory, "restored", "lost+found"));
         var restoredAddress = await RestoreClusterAndGetAddressAsync(
             cluster.WorkingDirectory,
             "restore",
@@ -43,7 +42,8 @@ public sealed class BackupTests
             "ordo seq release --above invoices=ID"
         );
         (await RunOnRestoredAsync("next", "new")).AssertFailedWithOneErrorLine(1, "restored from a backup");
-        Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess()); // The backup knows the key.
+        // The backup contains this idempotency key.
+        Assert.Equal(["1"], (await RunOnRestoredAsync("next", "tickets", "--key", "k")).AssertSuccess());
 
         await File.WriteAllTextAsync(
             Path.Combine(cluster.WorkingDirectory, "last"),
@@ -379,7 +379,7 @@ public sealed class BackupTests
     }
 
     /// <summary>
-    /// Makes a new cluster of three members in the folder <c>restored</c>, and gives the address of one.
+    /// Restores a three-member cluster into the directory <c>restored</c> and returns one member's address.
     /// </summary>
     private static async Task<string> RestoreClusterAndGetAddressAsync(
         string folder,

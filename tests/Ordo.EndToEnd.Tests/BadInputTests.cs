@@ -8,7 +8,7 @@ using Ordo.Replication.Wire;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Whatever is wrong, one clear line says so, and everybody else goes on.</summary>
+/// <summary>Tests that invalid input produces one clear error and does not affect other members or clients.</summary>
 public sealed class BadInputTests
 {
     private const string ClusterMismatchMessage = "belongs to cluster";
@@ -356,8 +356,8 @@ public sealed class BadInputTests
             )
         );
         Assert.Equal(FrameReadStatus.Complete, PeerFrameCodec.TryRead(ref response, out _));
-        Assert.True(response.IsEmpty, "The connection is closed behind the greeting.");
-        await Eventually.TrueAsync("the refusal is logged", () =>
+        Assert.True(response.IsEmpty, "The member must close the connection after the handshake.");
+        await Eventually.TrueAsync("the rejection is logged", () =>
             cluster.OrdoUpProcess.ErrorLines.Any(IsClusterMismatchLogLine)
         );
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
@@ -375,7 +375,7 @@ public sealed class BadInputTests
 
         cluster.StartMember(2);
         await cluster.WaitForLeaderIdAsync();
-        await Eventually.TrueAsync("somebody says so", () =>
+        await Eventually.TrueAsync("member 2 logs the cluster mismatch", () =>
             cluster.GetMemberStderrLines(2).Any(IsClusterMismatchLogLine)
         );
         Assert.False(await cluster.GetMemberClient(2).IsReadyAsync());
@@ -420,7 +420,7 @@ public sealed class BadInputTests
                 && readiness.Body.Contains("directory", StringComparison.Ordinal);
         });
 
-        // With one more member gone there is no majority: the emptied one does not stand in for it.
+        // Killing one more member loses the quorum, because the member with the empty directory does not count.
         cluster.KillMember(2);
         Assert.True((await cluster.GetMemberClient(1).NextIdsAsync("invoices")).IsRetryable);
     }
@@ -428,7 +428,7 @@ public sealed class BadInputTests
     private static bool IsClusterMismatchLogLine(string line) =>
         line.Contains(ClusterMismatchMessage, StringComparison.Ordinal);
 
-    /// <summary>Raises the format number of a file, with the checksum that belongs to it.</summary>
+    /// <summary>Increments the format version in a file's header and updates the checksum.</summary>
     private static void IncrementFileFormatVersion(string path)
     {
         using var file = File.Open(path, FileMode.Open);
@@ -447,8 +447,8 @@ public sealed class BadInputTests
     }
 
     /// <summary>
-    /// Sends bytes to a port, and says when it is told to that nothing follows; gives what comes back until the other
-    /// side ends the connection.
+    /// Sends bytes to a port and optionally shuts down the sending side. Returns all bytes received until the server
+    /// closes the connection.
     /// </summary>
     private static async Task<byte[]> SendRawAndReadUntilClosedAsync(int port, byte[] bytes, bool shutdownSend)
     {
@@ -468,7 +468,7 @@ public sealed class BadInputTests
         }
         catch (IOException)
         {
-            // The member ended the connection in its own way.
+            // The member reset the connection.
         }
 
         return received.ToArray();

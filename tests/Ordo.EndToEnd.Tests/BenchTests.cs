@@ -4,8 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>
-/// <c>ordo bench</c>, so short that its figures mean nothing: what it measures with, what it checks, and what it leaves
-/// behind.
+/// Tests the reports, checks and cleanup of the benchmarks. The runs are too short for meaningful measurements.
 /// </summary>
 public sealed class BenchTests
 {
@@ -20,7 +19,7 @@ public sealed class BenchTests
         "--callers",
     ];
 
-    /// <summary>What only the founders measure with: <c>ordo</c> with more verbs.</summary>
+    /// <summary>The benchmark tool for contributors, which is <c>ordo</c> with additional commands.</summary>
     private static readonly string BenchmarksExecutablePath = Repository.GetExecutablePath(
         "Ordo.Benchmarks",
         "Ordo.Benchmarks"
@@ -154,7 +153,7 @@ public sealed class BenchTests
 
     [Theory]
     [InlineData(3, "bench", "next")]
-    [InlineData(9, "etcd")] // A shell keeps each process of etcd.
+    [InlineData(9, "etcd")] // Each etcd process has a supervising shell.
     public async Task Interrupt_stops_the_members_and_removes_their_data(int expectedProcesses, params string[] command)
     {
         if (command is ["etcd"])
@@ -165,7 +164,7 @@ public sealed class BenchTests
         using var folder = new TemporaryFolder();
         var program = command is ["etcd"] ? BenchmarksExecutablePath : Repository.OrdoExecutablePath;
 
-        // A group of its own, so that Ctrl-C reaches the members, too, and not these tests.
+        // Use a new process group, so that SIGINT reaches the members but not the test process.
         string[] arguments = [.. command, "--seconds", "60", "--callers", "4", "--data", "."];
         await using var bench = TestChildProcess.StartInNewProcessGroup(folder.Path, program, arguments);
         IReadOnlyList<int> processes = [];
@@ -195,7 +194,7 @@ public sealed class BenchTests
             "--server",
             cluster.GetMemberClient(1).ApiAddress
         );
-        await Eventually.TrueAsync("it takes ids", async () =>
+        await Eventually.TrueAsync("the benchmark has created a sequence", async () =>
             (await cluster.RunOrdoAndGetOutputAsync("seq", "ls")).Count > 1
         );
         Assert.Equal(1, await bench.TerminateAndWaitAsync());
@@ -280,7 +279,7 @@ public sealed class BenchTests
         ).AssertFailedWithOneErrorLine(1, $"127.0.0.1:{port}");
     }
 
-    /// <summary>What one of the founders' benchmarks tells, which leaves nothing behind.</summary>
+    /// <summary>Runs the benchmark tool, checks that it leaves no files behind, and returns its JSON report.</summary>
     private static async Task<JsonElement> RunBenchmarkAsync(params string[] arguments)
     {
         using var folder = new TemporaryFolder();

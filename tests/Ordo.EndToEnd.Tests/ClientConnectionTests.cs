@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>More clients than there is room for, and clients that leave as they like.</summary>
+/// <summary>Tests the connection limit and abrupt client disconnects.</summary>
 public sealed class ClientConnectionTests
 {
     [Fact]
@@ -57,11 +57,13 @@ public sealed class ClientConnectionTests
             var request =
                 $"{(i % 2 == 0 ? "PUT /v1/sequences/a" : "POST /v1/sequences/a/next")} HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\nContent-Length: 20\r\nExpect: 100-continue\r\n\r\n";
             await client.SendAsync(Encoding.ASCII.GetBytes(request), TestContext.Current.CancellationToken);
-            Assert.NotEqual(0, await client.ReceiveAsync(new byte[100], TestContext.Current.CancellationToken)); // The body is asked for: the member waits for it now.
-            client.LingerState = new LingerOption(enable: i % 4 < 2, seconds: 0); // Half of them with a reset.
+            // After sending "100 Continue", the member waits for the body.
+            Assert.NotEqual(0, await client.ReceiveAsync(new byte[100], TestContext.Current.CancellationToken));
+            client.LingerState = new LingerOption(enable: i % 4 < 2, seconds: 0); // Reset half of the connections.
         }
 
-        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync()); // What was under way has ended, and is told if it ever is.
+        // Shutdown ends all requests, so the log is complete afterward.
+        Assert.Equal(0, await cluster.OrdoUpProcess.TerminateAndWaitAsync());
         Assert.DoesNotContain(cluster.OrdoUpProcess.ErrorLines, line =>
             line.Contains("Exception", StringComparison.Ordinal)
         );
@@ -69,7 +71,7 @@ public sealed class ClientConnectionTests
 
     private static bool IsSocketOpen(Socket client) => !client.Poll(0, SelectMode.SelectRead) || client.Available > 0;
 
-    /// <summary>A client that has asked something, and keeps its connection.</summary>
+    /// <summary>Opens a connection, sends one request, and leaves the connection open.</summary>
     private static async Task<Socket> OpenIdleConnectionAsync(int port)
     {
         var client = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -83,7 +85,7 @@ public sealed class ClientConnectionTests
         }
         catch (SocketException)
         {
-            // It was one too many, and was told so at once.
+            // The member closed the connection because it is at its limit.
         }
 
         return client;

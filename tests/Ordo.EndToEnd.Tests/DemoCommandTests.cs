@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary><c>ordo demo</c>: a leader is killed, and no id is lost.</summary>
+/// <summary>Tests <c>ordo demo</c>, which kills the leader and shows that no ID is lost.</summary>
 public sealed class DemoCommandTests
 {
     private static readonly string[] ShortRunArguments = ["demo", "--kills", "1", "--seconds", "0.2"];

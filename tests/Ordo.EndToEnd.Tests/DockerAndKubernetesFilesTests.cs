@@ -7,8 +7,8 @@ using YamlDotNet.Serialization;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>
-/// No container runs in these tests. What <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c> say is told to the
-/// program, and asked of it.
+/// Checks the settings and probes in <c>deploy/Dockerfile</c> and <c>deploy/kubernetes.yaml</c> against the executable,
+/// without running a container.
 /// </summary>
 public sealed class DockerAndKubernetesFilesTests
 {
@@ -63,7 +63,7 @@ public sealed class DockerAndKubernetesFilesTests
     }
 
     /// <summary>
-    /// What the image's command would run with in a pod, by the program itself: each value and where it comes from.
+    /// Runs the image's command with a pod's environment, and returns the value and origin of each setting.
     /// </summary>
     private static async Task<Dictionary<string, (string Value, string Origin)>> GetEffectiveConfigAsync(
         TemporaryFolder folder,

@@ -3,9 +3,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>
-/// What the pages tell a reader to type does what they say, typed in a shell in the order of the page.
-/// </summary>
+/// <summary>Runs the shell commands in the documentation in order, and checks their output.</summary>
 public sealed partial class DocumentedCommandsTests
 {
     private const string OrdoUpCommandLine = "./ordo up";
@@ -40,7 +38,8 @@ public sealed partial class DocumentedCommandsTests
                 .Any(command => command.StartsWith(OrdoUpCommandLine, StringComparison.Ordinal))
         )
         {
-            await terminal.RunCommandAsync(OrdoUpCommandLine, expectedOutput: ""); // Pages that go further take it for granted that a cluster runs.
+            // These pages assume that a cluster is running.
+            await terminal.RunCommandAsync(OrdoUpCommandLine, expectedOutput: "");
         }
 
         var commandCount = 0;
@@ -59,7 +58,7 @@ public sealed partial class DocumentedCommandsTests
             }
         }
 
-        Assert.True(commandCount >= 3, $"{pages} has {commandCount} commands to try.");
+        Assert.True(commandCount >= 3, $"Expected at least 3 commands in {pages}, but found {commandCount}.");
     }
 
     [Theory]
@@ -126,7 +125,7 @@ public sealed partial class DocumentedCommandsTests
                 .ToList();
             Assert.False(
                 arguments is ["curl", "-X", "POST", ..],
-                $"Some proxies refuse a POST without a length, but not with -d '': {command}"
+                $"Use -d '', because some proxies reject a POST without a Content-Length: {command}"
             );
             Assert.True(
                 arguments[0] is "dotnet" or "curl" or "source"
@@ -145,9 +144,7 @@ public sealed partial class DocumentedCommandsTests
 
     private static bool ShouldRunCommand(string command) => command.Split(' ')[0] is "./ordo" or "curl" or "printf";
 
-    /// <summary>
-    /// The blocks marked <c>sh</c>, each with the block right behind it that shows what is printed, if there is one.
-    /// </summary>
+    /// <summary>Returns the commands of each <c>sh</c> block, and the output block that follows it, if any.</summary>
     private static IEnumerable<(IReadOnlyList<string> Commands, string ExpectedOutput)> ReadShellBlocks(string page) =>
         from Match block in ShellBlockRegex()
             .Matches(File.ReadAllText(Path.Combine(Repository.Root, page)).ReplaceLineEndings("\n"))
@@ -160,7 +157,6 @@ public sealed partial class DocumentedCommandsTests
             block.Groups["output"].Value.TrimEnd('\n')
         );
 
-    /// <summary>Without what differs from day to day.</summary>
     private static string MaskTimestamps(string text) => TimestampRegex().Replace(text, "TIME");
 
     [GeneratedRegex(
@@ -188,7 +184,7 @@ public sealed partial class DocumentedCommandsTests
     [GeneratedRegex(@"--ids \d+", RegexOptions.None, RegexDefaults.TimeoutMs)]
     private static partial Regex IdsOptionRegex();
 
-    /// <summary>A prompt behind which nothing stands yet but what was printed next.</summary>
+    /// <summary>Matches a prompt that is not yet followed by echoed input.</summary>
     [GeneratedRegex(
         @"Type 'get' to trigger get_id\(\) or 'quit' to exit: (?=Type|Received|$)",
         RegexOptions.None,
@@ -196,9 +192,7 @@ public sealed partial class DocumentedCommandsTests
     )]
     private static partial Regex UnansweredPromptRegex();
 
-    /// <summary>
-    /// Somebody who follows a page: the cluster runs in one terminal, everything else is typed in another one.
-    /// </summary>
+    /// <summary>Simulates a reader who runs the cluster in one terminal and all other commands in another.</summary>
     private sealed class TerminalSession(string folder, int basePort) : IAsyncDisposable
     {
         private TestChildProcess? _ordoUpProcess;
@@ -211,7 +205,7 @@ public sealed partial class DocumentedCommandsTests
             };
 
         /// <summary>
-        /// Types a command and gives what it prints; <c>up</c> prints nothing that a page could show, and stays.
+        /// Runs a command and returns its output. <c>up</c> keeps running in the background and returns no output.
         /// </summary>
         public async Task<IReadOnlyList<string>> RunCommandAsync(string command, string expectedOutput)
         {
@@ -249,7 +243,7 @@ public sealed partial class DocumentedCommandsTests
             return [.. InsertEchoedInput(string.Join('\n', result.AssertSuccess()), inputLines).Split('\n')];
         }
 
-        /// <summary>Types a command that goes on until Ctrl-C, which comes with the first line it prints.</summary>
+        /// <summary>Starts a long-running command and terminates it after its first line of output.</summary>
         private async Task<IReadOnlyList<string>> RunUntilFirstOutputLineAsync(string command)
         {
             await using var process = TestChildProcess.Start(
@@ -263,7 +257,7 @@ public sealed partial class DocumentedCommandsTests
             return (await process.WaitForResultAsync()).AssertSuccess();
         }
 
-        /// <summary>In a terminal what is typed is seen behind its prompt, and the next line begins there.</summary>
+        /// <summary>Inserts each input line after its prompt, as a terminal would echo it.</summary>
         private static string InsertEchoedInput(string output, IEnumerable<string> inputLines)
         {
             foreach (var inputLine in inputLines)

@@ -10,7 +10,7 @@ using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>A cluster whose order comes from an etcd that is there already keeps the same promises.</summary>
+/// <summary>Tests that a cluster with the etcd log backend gives the same guarantees as one with Raft.</summary>
 public sealed class EtcdBackendTests
 {
     private const string SequenceName = "once";
@@ -53,7 +53,7 @@ public sealed class EtcdBackendTests
             foreach (var member in cluster.MemberClients)
             {
                 await cluster.KillMemberAsync(member.MemberId);
-                await etcd.KillServerAsync(member.MemberId - 1); // One of them leads.
+                await etcd.KillServerAsync(member.MemberId - 1); // The loop kills every server, including the leader.
                 await WaitForAllCallersToProgressAsync();
                 await etcd.RunEtcdctlWithRetryAsync("put", "somebody-else", "writes, too");
                 await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
@@ -66,8 +66,8 @@ public sealed class EtcdBackendTests
             await Task.WhenAll(Enumerable.Range(0, 3).Select(etcd.KillServerAsync));
             Enumerable.Range(0, 3).ToList().ForEach(etcd.StartServer);
             await WaitForAllCallersToProgressAsync();
-            await Eventually.TrueAsync("the log is cut", etcd.IsOrdoLogTrimmedAsync);
-            await Eventually.TrueAsync("each member has been read often", () =>
+            await Eventually.TrueAsync("the log is trimmed", etcd.IsOrdoLogTrimmedAsync);
+            await Eventually.TrueAsync("each member has served 20 reads", () =>
                 callerTasks.Exists(task => task.IsFaulted) || reads.Min() >= 20
             );
         }
@@ -88,7 +88,7 @@ public sealed class EtcdBackendTests
         async Task WaitForAllCallersToProgressAsync()
         {
             var now = Stopwatch.GetTimestamp();
-            await Eventually.TrueAsync("each caller has a new id", () =>
+            await Eventually.TrueAsync("each caller has a new ID", () =>
                 callerTasks.Exists(task => task.IsFaulted)
                 || callers.TrueForAll(caller => caller.LastCompletedCallStartedAt > now)
             );
@@ -104,7 +104,7 @@ public sealed class EtcdBackendTests
             {
                 Assert.True(
                     read.BodyJson.GetProperty("last").GetInt64() >= id,
-                    $"After id {id} member {reader.MemberId} says {read.Body}"
+                    $"Stale read from member {reader.MemberId} after ID {id} was issued: {read.Body}"
                 );
                 reads[reader.MemberId - 1]++;
             }
@@ -179,7 +179,7 @@ public sealed class EtcdBackendTests
         var requests = await RequestReplayer.CreateWithNewSessionAsync(cluster.GetMemberClient(1), SequenceName);
         await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
         UnixProcess.Suspend(cluster.GetMemberProcess(2).ProcessId);
-        await etcd.KillServerAsync(0); // Or the news would wait in its socket.
+        await etcd.KillServerAsync(0); // Break the watch, or its events would be buffered in the member's socket.
         etcd.StartServer(0);
         await cluster.WaitUntilReadyAsync(1);
         await requests.SendAndRecordNewRequestsAsync([cluster.GetMemberClient(1)]);
@@ -207,7 +207,7 @@ public sealed class EtcdBackendTests
         await cluster.WaitUntilReadyAsync();
         await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients);
 
-        await etcd.KillServerAsync(1); // No majority is left.
+        await etcd.KillServerAsync(1); // etcd loses its quorum.
         var response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "lost");
         Assert.True(response.IsRetryable, response.Body);
         etcd.StartServer(0);
@@ -240,7 +240,8 @@ public sealed class EtcdBackendTests
 
         await cluster.KillMemberAsync(3);
         await requests.SendAndRecordNewRequestsAsync([cluster.GetMemberClient(1), cluster.GetMemberClient(2)]);
-        await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}"); // By somebody else, who knows nothing of members.
+        // Simulate an external compaction that ignores the members' progress.
+        await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
         cluster.StartMember(3);
         await cluster.WaitUntilReadyAsync();
         await requests.AssertRetriesReturnSameIdsAsync(cluster.MemberClients);
@@ -267,7 +268,8 @@ public sealed class EtcdBackendTests
         await requests.SendAndRecordNewRequestsAsync(cluster.MemberClients.Take(3).ToList());
         await AllocateIdsUntilLogTrimmedAsync(etcd, cluster);
 
-        await Task.WhenAll(cluster.KillMemberAsync(1), cluster.KillMemberAsync(2), cluster.KillMemberAsync(3)); // The disk of the third one is lost.
+        // Member 3 is treated as having lost its disk.
+        await Task.WhenAll(cluster.KillMemberAsync(1), cluster.KillMemberAsync(2), cluster.KillMemberAsync(3));
         SetMembers([1, 2, 4]);
         new[] { 1, 2, 4 }.ToList().ForEach(member => cluster.StartMember(member));
         await cluster.WaitUntilReadyAsync(1, 2, 4);
@@ -305,9 +307,11 @@ public sealed class EtcdBackendTests
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
         await etcd.RunEtcdctlWithRetryAsync("snapshot", "save", "old");
         await cluster.GetMemberClient(1).NextIdsAsync(SequenceName);
-        await cluster.GetMemberClient(3).SendAsync(HttpMethod.Get, $"v1/sequences/{SequenceName}"); // It has the second one, too.
+        // This read ensures that member 3 has applied the second request.
+        await cluster.GetMemberClient(3).SendAsync(HttpMethod.Get, $"v1/sequences/{SequenceName}");
         await cluster.GetMemberProcess(3).TerminateAndWaitAsync();
-        Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap")); // It leaves no log behind.
+        // The member has no local log, so it writes a snapshot at shutdown.
+        Assert.NotEmpty(Directory.GetFiles(cluster.GetDataDirectory(3), "*.snap"));
         await etcd.RestartFromSnapshotAsync("old");
         Assert.Equal(1, await cluster.GetMemberProcess(1).WaitForExitAsync());
         Assert.Contains(
@@ -315,7 +319,7 @@ public sealed class EtcdBackendTests
             cluster.GetMemberStderrLines(1)[^1],
             StringComparison.Ordinal
         );
-        foreach (var member in new[] { 1, 3, 3 }) // Whatever starts them again, they have not forgotten.
+        foreach (var member in new[] { 1, 3, 3 }) // The members must detect the rollback on every restart.
         {
             Assert.Equal(1, await cluster.StartMember(member).WaitForExitAsync());
             Assert.Contains(
@@ -325,7 +329,7 @@ public sealed class EtcdBackendTests
             );
         }
 
-        // What it has goes on below another prefix.
+        // Recover the cluster from the state of member 1, under a new prefix.
         await cluster.KillMemberAsync(2);
         Directory.Delete(cluster.GetDataDirectory(2), recursive: true);
         Directory.Delete(cluster.GetDataDirectory(3), recursive: true);
@@ -353,7 +357,7 @@ public sealed class EtcdBackendTests
         var newestBatch = (await etcd.RunEtcdctlWithRetryAsync("get", "--prefix", "--keys-only", "ordo/log/")).Last(
             line => line.Length > 0
         )["ordo/log/".Length..];
-        await Eventually.TrueAsync("the member has noted its newest batch", () =>
+        await Eventually.TrueAsync("the member has recorded its newest batch", () =>
             File.ReadAllText(Path.Combine(cluster.GetDataDirectory(1), "etcd"))
                 .Contains(newestBatch, StringComparison.Ordinal)
         );
@@ -402,7 +406,7 @@ public sealed class EtcdBackendTests
             etcd.ConfigureAsOrdoBackend(cluster, ("maxBytes", 16 * 1024 * 1024))
         );
         MemberHttpResponse? response = null;
-        await Eventually.TrueAsync("commands are refused", async () =>
+        await Eventually.TrueAsync("requests fail as unavailable", async () =>
         {
             await Task.WhenAll(
                 Enumerable
@@ -417,7 +421,7 @@ public sealed class EtcdBackendTests
         Assert.Contains("--auto-compaction-retention", response!.Body, StringComparison.Ordinal);
         await etcd.RunEtcdctlWithRetryAsync("del", "--prefix", "somebody-else");
         await etcd.RunEtcdctlWithRetryAsync("compact", $"{await etcd.GetLatestRevisionAsync()}");
-        await Eventually.TrueAsync("commands are taken again", async () =>
+        await Eventually.TrueAsync("requests succeed again", async () =>
             (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName)).StatusCode == HttpStatusCode.OK
         );
     }
@@ -657,7 +661,7 @@ public sealed class EtcdBackendTests
             StringComparison.Ordinal
         );
 
-        // The first member of the other cluster is somewhere else, and the second one is not there yet.
+        // In the second cluster, member 1 has a different address, and member 2 is not yet registered in etcd.
         var basePort = MemberPorts.AllocateBasePort(2);
         var members =
             $$"""[{"id":1,"address":"127.0.0.1","apiPort":{{basePort}},"peerPort":{{basePort + 1}},"data":"a"},{"id":2,"address":"127.0.0.1","apiPort":{{basePort + 2}},"peerPort":{{basePort + 3}},"data":"b"}]""";
@@ -792,7 +796,8 @@ public sealed class EtcdBackendTests
             etcd.ConfigureAsOrdoBackend(cluster)
         );
         await cluster.KillMemberAsync(1);
-        await etcd.RunEtcdctlWithRetryAsync("put", "ordo/clock", "1000000"); // As after years in which no member ran.
+        // Simulate a cluster time that is years behind the wall clock.
+        await etcd.RunEtcdctlWithRetryAsync("put", "ordo/clock", "1000000");
         cluster.StartMember(1);
         await cluster.WaitUntilReadyAsync();
         Assert.Equal(1, (await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "kept")).FirstIssuedId);
@@ -824,9 +829,9 @@ public sealed class EtcdBackendTests
         Assert.Contains(reason, readiness.Body, StringComparison.Ordinal);
     }
 
-    /// <summary>Keeps three members busy until all have a snapshot, and what it covers has left etcd.</summary>
+    /// <summary>Requests IDs until all three members have a snapshot and the log in etcd is trimmed.</summary>
     private static Task AllocateIdsUntilLogTrimmedAsync(EtcdTestCluster etcd, OrdoServeCluster cluster) =>
-        Eventually.TrueAsync("the log is cut", async () =>
+        Eventually.TrueAsync("the log is trimmed", async () =>
         {
             await Task.WhenAll(
                 Enumerable
@@ -840,7 +845,7 @@ public sealed class EtcdBackendTests
             return await etcd.IsOrdoLogTrimmedAsync();
         });
 
-    /// <summary>Has what the first member holds go on below another prefix, ten ids further.</summary>
+    /// <summary>Recovers the cluster from member 1 under a new prefix, and advances each sequence by 10.</summary>
     private static async Task RecoverClusterUnderNewPrefixAsync(EtcdTestCluster etcd, OrdoServeCluster cluster)
     {
         Directory.Move(cluster.GetDataDirectory(1), $"{cluster.WorkingDirectory}/left");

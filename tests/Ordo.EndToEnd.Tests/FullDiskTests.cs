@@ -3,12 +3,12 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>A member whose disk gets full refuses its own clients, and nothing else happens.</summary>
+/// <summary>Tests that a full disk makes only the affected member unavailable.</summary>
 public sealed class FullDiskTests
 {
     private const string SequenceName = "invoices";
 
-    /// <summary>The smallest files of the log: one of them fits on the small disk, a second one does not.</summary>
+    /// <summary>The minimum segment size. Only one segment fits on the small disk.</summary>
     private static readonly Dictionary<string, int> SmallSegmentSettings = new() { ["segmentBytes"] = 9 * 1024 * 1024 };
 
     [Fact]
@@ -26,7 +26,8 @@ public sealed class FullDiskTests
         await Eventually.TrueAsync("another member leads", async () => await cluster.WaitForLeaderIdAsync() != 1);
         foreach (var key in unresolvedKeys)
         {
-            // What was under way when the disk got full is told as unknown, and asking again with its key settles it.
+            // Requests in flight when the disk filled up have an unknown outcome. A retry with the same key resolves
+            // it.
             var retry = await cluster.GetMemberClient(3).NextIdsAsync(SequenceName, key);
             Assert.Equal(HttpStatusCode.OK, retry.StatusCode);
             ids++;
@@ -37,7 +38,7 @@ public sealed class FullDiskTests
 
         disk!.Resize(mebibytes: 40);
         MemberHttpResponse? response = null;
-        await Eventually.TrueAsync("the member has room again", async () =>
+        await Eventually.TrueAsync("the member issues IDs again", async () =>
             (response = await cluster.GetMemberClient(1).NextIdsAsync(SequenceName, "after-resize")).StatusCode
             == HttpStatusCode.OK
         );
@@ -62,7 +63,7 @@ public sealed class FullDiskTests
             up.OutputLines[^1],
             StringComparison.Ordinal
         );
-        (up with { OutputLines = [] }).AssertFailedWithOneErrorLine(1, "data stays");
+        (up with { OutputLines = [] }).AssertFailedWithOneErrorLine(1, "All members have exited");
         var serve = await TestChildProcess.RunOrdoAsync(
             folder.Path,
             "serve",
@@ -76,8 +77,8 @@ public sealed class FullDiskTests
     }
 
     /// <summary>
-    /// Asks member 1 with long keys until it refuses: the number of ids that were given, and the keys whose outcome it
-    /// does not know.
+    /// Sends requests with long keys to member 1 until its disk is full. Returns the number of issued IDs and the keys
+    /// of the requests whose outcome is unknown.
     /// </summary>
     private static async Task<(long Ids, string[] UnresolvedKeys)> AllocateIdsUntilDiskFullAsync(
         OrdoServeCluster cluster
@@ -114,6 +115,6 @@ public sealed class FullDiskTests
             }
         }
 
-        throw new InvalidOperationException($"{ids} ids, and the disk is not full.");
+        throw new InvalidOperationException($"The disk is still not full after {ids} IDs.");
     }
 }

@@ -6,8 +6,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests;
 
 /// <summary>
-/// Invoices are numbered on real servers while a year turns, a leader dies, everything is restarted, and the cluster is
-/// lost and restored.
+/// Tests invoice numbering on real servers across a year boundary, a leader failure, a restart and a restore.
 /// </summary>
 public sealed class InvoiceNumberRegisterTests
 {
@@ -32,7 +31,7 @@ public sealed class InvoiceNumberRegisterTests
                 .CreateAsync(new NumberFormat("INV-{yyyy}-{id:00000}", NumberPeriod.Year), TestCancellationToken);
         }
 
-        // The time moves with the documents, a second each; the callers' clocks are up to five minutes off.
+        // Time advances by one second per document. The callers' clocks are skewed by up to five minutes.
         var (issued, oneThirdIssued) = (0, new TaskCompletionSource());
         var callerTasks = Task.WhenAll(
             Enumerable
@@ -302,7 +301,7 @@ public sealed class InvoiceNumberRegisterTests
         Assert.Equal("ordo: the document must be dated 2026-12-31", Assert.Single(earlier.ErrorLines));
     }
 
-    /// <summary>The register has what was issued, and nothing else.</summary>
+    /// <summary>Asserts that the register contains exactly the issued invoices.</summary>
     private static async Task AssertRegisterMatchesInvoicesAsync(
         OrdoServeCluster cluster,
         IEnumerable<Invoice> invoices,

@@ -3,7 +3,7 @@ using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Disks lose a byte, and nobody has to do anything.</summary>
+/// <summary>Tests that a member repairs a corrupt log without operator action.</summary>
 public sealed class LogCorruptionRepairTests
 {
     private const string FirstWalSegmentFileName = "wal-0000000000000001.log";
@@ -19,13 +19,14 @@ public sealed class LogCorruptionRepairTests
             await cluster.KillMemberAsync(corruptMember);
             FlipBitInFirstLogRecord(Path.Combine(cluster.GetDataDirectory(corruptMember), FirstWalSegmentFileName));
             cluster.StartMember(corruptMember);
-            await Eventually.TrueAsync("the directory is set aside", () =>
+            await Eventually.TrueAsync("the directory is quarantined", () =>
                 Directory.GetDirectories(cluster.GetDataDirectory(corruptMember), "quarantine-*").Length == 1
             );
             await cluster.WaitUntilVoterAsync(corruptMember);
             await cluster.WaitUntilReadyAsync(corruptMember);
 
-            await cluster.KillMemberAsync(await cluster.WaitForLeaderIdAsync()); // Its vote is needed from now on.
+            // The quorum now depends on the repaired member.
+            await cluster.KillMemberAsync(await cluster.WaitForLeaderIdAsync());
         });
         history.AssertIdsAreUniqueAndGapFree();
         history.AssertIdsFollowRealTimeOrder();
@@ -40,14 +41,14 @@ public sealed class LogCorruptionRepairTests
         var history = await RunActionUnderLoadAsync(cluster, async () =>
         {
             FlipBitInFirstLogRecord(log);
-            await Eventually.TrueAsync("the damage is told", () =>
+            await Eventually.TrueAsync("the corruption is logged", () =>
                 cluster
                     .GetMemberStderrLines(corruptMember)
                     .Any(line =>
                         line.Contains($"'{FirstWalSegmentFileName}' is damaged at offset 64", StringComparison.Ordinal)
                     )
             );
-            await Eventually.TrueAsync("the log goes on without it", () => !File.Exists(log));
+            await Eventually.TrueAsync("the corrupt segment is deleted", () => !File.Exists(log));
             await cluster.KillMemberAsync(corruptMember);
             cluster.StartMember(corruptMember);
             await cluster.WaitUntilReadyAsync(corruptMember);
@@ -65,7 +66,7 @@ public sealed class LogCorruptionRepairTests
         file.WriteByte((byte)flipped);
     }
 
-    /// <summary>Four callers take ids from before something happens until after it.</summary>
+    /// <summary>Runs an action while four callers request IDs, and returns their history.</summary>
     private static async Task<CallHistory> RunActionUnderLoadAsync(OrdoServeCluster cluster, Func<Task> action)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -76,10 +77,12 @@ public sealed class LogCorruptionRepairTests
         var callerTasks = callers.Select(caller => Task.Run(() => caller.RunAsync(stop.Token))).ToList();
         try
         {
-            await Eventually.TrueAsync("all have ids", () => callers.All(caller => caller.CompletedCallCount > 10));
+            await Eventually.TrueAsync("all callers have received IDs", () =>
+                callers.All(caller => caller.CompletedCallCount > 10)
+            );
             await action();
             var before = callers.Select(caller => caller.CompletedCallCount).ToList();
-            await Eventually.TrueAsync("all go on", () =>
+            await Eventually.TrueAsync("all callers make progress", () =>
                 callers.Zip(before).All(caller => caller.First.CompletedCallCount > caller.Second + 1)
             );
         }

@@ -3,10 +3,12 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>How members notice that another one is gone, or that they lack what they need themselves.</summary>
+/// <summary>Tests how a member detects a crashed peer or the loss of its own log.</summary>
 public sealed class MemberFailureTests
 {
-    /// <summary>Below the election time-out of these members: only the closed connections can have told them.</summary>
+    /// <summary>
+    /// Shorter than the election timeout, so that only the closed connections can trigger the election in time.
+    /// </summary>
     private static readonly TimeSpan FailoverTimeout = TimeSpan.FromSeconds(9);
 
     [Fact]

@@ -11,12 +11,12 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Members come and go while others give numbers.</summary>
+/// <summary>Tests membership changes in a running cluster.</summary>
 public sealed class MembershipTests
 {
     [Theory]
     [InlineData("", 3)]
-    [InlineData("orders", 1)] // There an empty directory takes itself for the lost one at first.
+    [InlineData("orders", 1)] // In a named cluster, an empty directory initially assumes the lost directory's identity.
     public async Task Replace_and_restart_recover_a_member_that_lost_its_disk(string name, int members)
     {
         await using var cluster = await OrdoServeCluster.StartAsync(3, prepare: cluster =>
@@ -106,7 +106,7 @@ public sealed class MembershipTests
             Assert.Single((await RunClusterCommandAsync(cluster, "remove", "4")).OutputLines),
             StringComparison.Ordinal
         );
-        await Eventually.TrueAsync("member 4 knows", () =>
+        await Eventually.TrueAsync("member 4 reports its removal", () =>
             IsRejectedByMember4Async(cluster, "was removed from the cluster")
         );
         Assert.Equal(3, (await cluster.GetMemberClient(1).NextIdsAsync("invoices")).FirstIssuedId);
@@ -165,14 +165,14 @@ public sealed class MembershipTests
 
         cluster.StartMember(3, bootstrap: false);
         using var movedMember = new MemberHttpClient(3, $"127.0.0.1:{newPort}");
-        await Eventually.TrueAsync("the member is ready where it is now", movedMember.IsReadyAsync);
+        await Eventually.TrueAsync("the member is ready at its new address", movedMember.IsReadyAsync);
         Assert.Equal(1, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
         var leader = await MemberHttpClient.WaitForLeaderIdAsync([
             cluster.GetMemberClient(1),
             cluster.GetMemberClient(2),
             movedMember,
         ]);
-        await cluster.KillMemberAsync(leader == 1 ? 2 : 1); // From now on it is needed.
+        await cluster.KillMemberAsync(leader == 1 ? 2 : 1); // The quorum now depends on the moved member.
         Assert.Equal(2, (await movedMember.NextIdsAsync("invoices")).FirstIssuedId);
     }
 
@@ -217,8 +217,8 @@ public sealed class MembershipTests
         }
 
         await cluster.KillMemberAsync(1);
-        cluster.StartMember(1); // Without its certificate nobody talks to it any more.
-        await Eventually.TrueAsync("it is told why", () =>
+        cluster.StartMember(1); // The member starts without a certificate, so its peers reject it.
+        await Eventually.TrueAsync("member 1 logs that TLS is required", () =>
             cluster
                 .GetMemberStderrLines(1)
                 .Any(line => line.Contains("requires TLS between members. Set tls:ca", StringComparison.Ordinal))
@@ -268,7 +268,8 @@ public sealed class MembershipTests
     }
 
     /// <summary>
-    /// Who forms the cluster knows only the first members; the last one has a file of its own that names all.
+    /// Removes the last member from the bootstrap configuration. That member uses <c>ordo-all.json</c>, which lists all
+    /// members.
     /// </summary>
     private static void LimitConfigToInitialMembers(OrdoServeCluster cluster, int count)
     {

@@ -4,23 +4,18 @@ using Ordo.EndToEnd.Tests.Failover;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>
-/// Members of an earlier build and of today's in one cluster, as while it is updated member by member (INVARIANTS 22).
-/// </summary>
+/// <summary>Tests a cluster that mixes an earlier build with the current one, as during a rolling upgrade.</summary>
 [Tier(TestTier.All)]
 public sealed class MixedVersionsTests
 {
     private const string SequenceName = "invoices";
     private const int CallerCount = 32;
 
-    /// <summary>
-    /// How many ids are given before the next member is changed: enough that all callers are at work.
-    /// </summary>
+    /// <summary>The number of IDs to issue between restarts, which is enough to make all callers active.</summary>
     private const int IdCountBetweenUpgrades = 1000;
 
     /// <summary>
-    /// First two of the three are old; then one, none, and at last another one, which goes back. No call fails, and
-    /// none has a key.
+    /// Upgrades members 1 and 2, and then downgrades member 3. The calls use no idempotency keys, and none may fail.
     /// </summary>
     [Fact]
     public async Task Rolling_upgrade_and_downgrade_of_one_member_fail_no_call()
@@ -89,7 +84,7 @@ public sealed class MixedVersionsTests
     private static async Task WaitForMoreIdsAsync(IReadOnlyList<LoadCaller> callers, Task loadTask)
     {
         var targetCount = callers.Sum(caller => caller.CompletedCallCount) + IdCountBetweenUpgrades;
-        await Eventually.TrueAsync("ids are given", () =>
+        await Eventually.TrueAsync("more IDs are issued", () =>
             loadTask.IsFaulted || callers.Sum(caller => caller.CompletedCallCount) >= targetCount
         );
         if (loadTask.IsFaulted)
@@ -99,7 +94,8 @@ public sealed class MixedVersionsTests
     }
 
     /// <summary>
-    /// Members that are equally far compare their states, and one that differs from the rest stops (INVARIANTS 9b).
+    /// Asserts that all members apply the same entries and keep running. Members compare their state hashes at equal
+    /// indexes, and a member that has diverged stops.
     /// </summary>
     private static async Task AllocateIdsAndAssertConvergedAsync(OrdoServeCluster cluster, long ids)
     {
@@ -108,7 +104,7 @@ public sealed class MixedVersionsTests
             Assert.Equal(++ids, (await member.NextIdsAsync(SequenceName)).FirstIssuedId);
             foreach (var observer in cluster.MemberClients)
             {
-                await Eventually.TrueAsync($"all are equally far, says member {observer.MemberId}", () =>
+                await Eventually.TrueAsync($"member {observer.MemberId} reports equal applied indexes", () =>
                     ReportsEqualAppliedIndexesAsync(observer)
                 );
             }
@@ -117,7 +113,7 @@ public sealed class MixedVersionsTests
         Assert.All(cluster.MemberClients, member =>
             Assert.False(
                 cluster.GetMemberProcess(member.MemberId).ExitCodeTask.IsCompleted,
-                $"Member {member.MemberId} has ended."
+                $"Member {member.MemberId} has exited."
             )
         );
     }

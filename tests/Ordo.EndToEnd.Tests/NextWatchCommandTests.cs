@@ -3,7 +3,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary><c>ordo next --watch</c>: ids on and on.</summary>
+/// <summary>Tests <c>ordo next --watch</c>, which requests IDs continuously.</summary>
 public sealed class NextWatchCommandTests
 {
     [Fact]
@@ -32,10 +32,10 @@ public sealed class NextWatchCommandTests
     {
         await using var cluster = await OrdoUpCluster.StartAsync(3, "--processes");
         await using var watch = StartNextWatchProcess(cluster, "--interval", "0", "--json");
-        await Eventually.TrueAsync("it has an id", () => watch.OutputLines.Count > 0);
+        await Eventually.TrueAsync("the command has printed an ID", () => watch.OutputLines.Count > 0);
         var member = ParseJson(watch.OutputLines[0]).GetProperty("member").GetString();
         cluster.KillMember(cluster.MemberClients.Single(candidate => candidate.ApiAddress == member).MemberId);
-        await Eventually.TrueAsync("another member gives ids", () =>
+        await Eventually.TrueAsync("another member issues IDs", () =>
             ParseJson(watch.OutputLines[^1]).GetProperty("member").GetString() != member
         );
         Assert.Equal(0, await watch.TerminateAndWaitAsync());
@@ -44,7 +44,8 @@ public sealed class NextWatchCommandTests
             Enumerable.Range(1, watch.OutputLines.Count),
             watch.OutputLines.Select(line => ParseJson(line).GetProperty("first").GetInt32())
         );
-        Assert.Matches(@" [1-9][0-9]* reconnects?\b", Assert.Single(watch.ErrorLines)); // One, and more when the machine is too busy for the next member to answer in time.
+        // On a busy machine, the next member may time out and cause further reconnects.
+        Assert.Matches(@" [1-9][0-9]* reconnects?\b", Assert.Single(watch.ErrorLines));
     }
 
     [Fact]

@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>What somebody does in the first minute.</summary>
+/// <summary>Tests the first steps of a new user.</summary>
 public sealed class QuickStartTests
 {
     [Fact]
@@ -70,7 +70,7 @@ public sealed class QuickStartTests
             await cluster.RunOrdoAsync("next", "orders", "--count", "3", "--key", "order-4711")
         ).AssertFailedWithOneErrorLine(1, "key was used for another request");
 
-        // Without a key of the user the call has one of its own, which gives the same id again too.
+        // Without --key, the CLI generates an idempotency key, which also works for a retry.
         var report = JsonDocument
             .Parse(Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", "orders", "--json")))
             .RootElement;

@@ -2,9 +2,7 @@ using Ordo.EndToEnd.Tests.MultiHost;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>
-/// The recipes of docs/operations, typed one after the other on three machines with a systemd of their own.
-/// </summary>
+/// <summary>Runs the runbooks in docs/operations in sequence on three simulated hosts.</summary>
 [Tier(TestTier.All)]
 public sealed class RunbookTests
 {
@@ -50,7 +48,7 @@ public sealed class RunbookTests
     }
 
     /// <summary>
-    /// systemd finds nothing to say about the unit, and rates what it leaves to an intruder at 2 of 10 or less.
+    /// Asserts that systemd reports no problems with the unit and rates its security exposure at 2 of 10 or less.
     /// </summary>
     private static async Task AssertSystemdUnitValidAsync(MultiHostTestbed testbed, int host)
     {
@@ -94,8 +92,8 @@ public sealed class RunbookTests
     }
 
     /// <summary>
-    /// What <c>eng/release</c> packs, but for the program: as it was built with these tests, it takes the runtime of
-    /// this machine.
+    /// Creates an archive like that of <c>eng/release</c>, but with a script that launches the test build of
+    /// <c>ordo</c>.
     /// </summary>
     private static async Task CreateReleaseArchiveAsync(string folder)
     {

@@ -1,11 +1,10 @@
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary><c>ordo completion</c>: a shell that took the script completes what is typed.</summary>
+/// <summary>Tests the scripts that <c>ordo completion</c> generates.</summary>
 public sealed class ShellCompletionTests
 {
     /// <summary>
-    /// What bash itself does when the tabulator is pressed at the end of the line; words stand there as they were
-    /// typed.
+    /// Simulates pressing Tab at the end of a line in Bash. As in Bash, the words are passed without expansion.
     /// </summary>
     private const string BashTabPressSimulationScript = """
         source <("$ORDO" completion bash)
@@ -34,7 +33,7 @@ public sealed class ShellCompletionTests
     [Fact]
     public async Task Bash_offers_all_top_level_commands()
     {
-        // The systems bring more of them.
+        // The reference systems add further commands.
         var completions = Assert.Single(await GetBashCompletionsAsync("ordo ")).Split(' ');
         Assert.Superset(
             new HashSet<string>([
@@ -91,9 +90,10 @@ public sealed class ShellCompletionTests
             ["-qec", startCommand, "/dev/null"],
             CreateEnvironmentVariables("", folder.Path)
         );
-        await terminal.WriteInputLineAsync("./ordo clu\tstat\t--he\t\nexit\n"); // Three words, each begun and completed.
+        await terminal.WriteInputLineAsync("./ordo clu\tstat\t--he\t\nexit\n"); // Each tab completes one word.
         var output = string.Join('\n', (await terminal.WaitForResultAsync()).OutputLines);
-        Assert.Contains("ordo cluster status [options]", output, StringComparison.Ordinal); // The help of what was typed.
+        // The completed command prints its help.
+        Assert.Contains("ordo cluster status [options]", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed class ShellCompletionTests
             expectedError
         );
 
-    /// <summary>What bash offers where <c>ordo</c> is a function.</summary>
+    /// <summary>Returns the completions that Bash offers when <c>ordo</c> is a shell function.</summary>
     private static async Task<IReadOnlyList<string>> GetBashCompletionsAsync(string line)
     {
         var result = await TestChildProcess.RunAsync(

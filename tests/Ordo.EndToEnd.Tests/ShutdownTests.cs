@@ -4,12 +4,11 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>How <c>ordo up</c> ends.</summary>
+/// <summary>Tests the shutdown of <c>ordo up</c> and <c>ordo serve</c>.</summary>
 public sealed class ShutdownTests
 {
     /// <summary>
-    /// No timed test: far above the 5 s that DESIGN promises, which the figures that are told are held against; only a
-    /// stop that hangs meets this.
+    /// This limit only detects hangs. The measured time is logged for comparison with the target of 5 seconds.
     /// </summary>
     private static readonly TimeSpan MaxShutdownTime = TimeSpan.FromSeconds(30);
 
@@ -28,10 +27,10 @@ public sealed class ShutdownTests
 
         MeasurementLog.Write(
             $"stop{string.Concat(options)}.txt",
-            [$"stop of up {string.Join(' ', options)}: {elapsed.TotalMilliseconds:0} ms (bar: 5000 ms)"]
+            [$"shutdown of up {string.Join(' ', options)}: {elapsed.TotalMilliseconds:0} ms (target: 5000 ms)"]
         );
-        Assert.True(MemberPorts.AreFree(cluster.MemberClients), "Somebody still listens.");
-        Assert.True(elapsed < MaxShutdownTime, $"The stop took {elapsed}.");
+        Assert.True(MemberPorts.AreFree(cluster.MemberClients), "A member's port is still in use.");
+        Assert.True(elapsed < MaxShutdownTime, $"Shutdown took {elapsed}.");
         Assert.DoesNotContain(cluster.OrdoUpProcess.OutputLines, line =>
             line.Contains("\"ended\"", StringComparison.Ordinal)
         );
@@ -43,7 +42,7 @@ public sealed class ShutdownTests
         await using var cluster = await OrdoServeCluster.StartAsync(1);
         var process = cluster.GetMemberProcess(1);
         var api = cluster.GetMemberClient(1);
-        await Eventually.TrueAsync("it says where it listens", () =>
+        await Eventually.TrueAsync("the member logs its address", () =>
             process.ErrorLines.Any(line =>
                 line.Contains($"listens at {api.ApiAddress} (API)", StringComparison.Ordinal)
             )
@@ -79,7 +78,7 @@ public sealed class ShutdownTests
         );
 
         await using var process = TestChildProcess.StartOrdo(cluster.WorkingDirectory, serveArguments);
-        await Eventually.TrueAsync("it says where it listens", () => process.OutputLines.Count > 0);
+        await Eventually.TrueAsync("the member prints its address", () => process.OutputLines.Count > 0);
         Assert.Equal(
             cluster.GetMemberClient(1).ApiAddress,
             JsonDocument.Parse(process.OutputLines[0]).RootElement.GetProperty("api").GetString()

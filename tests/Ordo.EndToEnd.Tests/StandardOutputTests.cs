@@ -2,7 +2,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>What becomes of a verb whose standard output cannot be written, in a shell.</summary>
+/// <summary>Tests how commands behave when their standard output cannot be written.</summary>
 public sealed class StandardOutputTests
 {
     [Fact]
@@ -16,8 +16,7 @@ public sealed class StandardOutputTests
         Assert.Equal("1", result.OutputLines[^1]);
         Assert.Empty(result.ErrorLines);
 
-        // The two that were read, one more that nobody read, and those that were under way when the reader left: by no
-        // means all that were asked for.
+        // The client may consume more than two IDs before it notices the closed pipe, but far fewer than 3,000.
         var next = Assert.Single(await cluster.RunOrdoAndGetOutputAsync("next", "default"));
         Assert.InRange(int.Parse(next), 3, 2_000);
     }
@@ -64,7 +63,8 @@ public sealed class StandardOutputTests
             "ordo: The standard output cannot be written: No space left"
         );
         var brokenPipeResult = await RunShellAsync(cluster, $"\"$ORDO\" {command} | true; echo \"${{PIPESTATUS[0]}}\"");
-        Assert.Contains(Assert.Single(brokenPipeResult.OutputLines), new[] { "0", "1" }); // 0 when all of it fitted before the reader left.
+        // The exit code is 0 if all output was written before the pipe closed.
+        Assert.Contains(Assert.Single(brokenPipeResult.OutputLines), new[] { "0", "1" });
         Assert.Empty(brokenPipeResult.ErrorLines);
     }
 

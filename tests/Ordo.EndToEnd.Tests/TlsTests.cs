@@ -2,7 +2,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>A member that speaks TLS, and the verbs that speak it, too.</summary>
+/// <summary>Tests CLI commands against a member that uses TLS.</summary>
 public sealed class TlsTests
 {
     [Fact]

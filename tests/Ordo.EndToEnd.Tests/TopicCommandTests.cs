@@ -3,10 +3,10 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary><c>ordo topic</c>: messages of a whole cluster, as people use them in a shell.</summary>
+/// <summary>Tests the <c>ordo topic</c> commands against a cluster.</summary>
 public sealed class TopicCommandTests
 {
-    private const int MessageCount = 3000; // More than one request publishes, and more than one page holds.
+    private const int MessageCount = 3000; // This count needs several publish requests and several pages.
 
     [Fact]
     public async Task Follow_receives_each_message_once_when_its_member_is_killed()
@@ -19,7 +19,7 @@ public sealed class TopicCommandTests
         await writer.WriteInputLineAsync("message 1");
         await reader.WaitForOutputLineAsync(line => line == "1\tmessage 1");
 
-        cluster.KillMember(1); // Both were told only about this member, and must find another one.
+        cluster.KillMember(1); // Both commands were given only this member's address and must discover another.
         for (var i = 2; i <= MessageCount; i++)
         {
             await writer.WriteInputLineAsync($"message {i}");

@@ -1,6 +1,6 @@
 namespace Ordo.TestSupport;
 
-/// <summary>The lines that a program prints on one of its outputs, for those who wait for one of them.</summary>
+/// <summary>Collects the lines of one output stream of a process, and lets callers wait for a line.</summary>
 public sealed class CapturedOutputLines
 {
     private readonly Lock _lock = new();
@@ -20,7 +20,7 @@ public sealed class CapturedOutputLines
         }
     }
 
-    /// <summary>Takes the next line; null is the end.</summary>
+    /// <summary>Adds a line. Null marks the end of the stream.</summary>
     public void AddLineOrMarkEnd(string? line)
     {
         TaskCompletionSource changed;
@@ -42,8 +42,8 @@ public sealed class CapturedOutputLines
     }
 
     /// <summary>
-    /// The first line that is meant, from a place on, and the place behind it; waits for it. Null when the output ends
-    /// without one.
+    /// Waits for the first matching line at or after an index. Returns the line and the following index, or null if the
+    /// stream ends without a match.
     /// </summary>
     public async Task<(string Line, int NextIndex)?> WaitForLineAsync(int startIndex, Func<string, bool> predicate)
     {

@@ -2,19 +2,19 @@ using System.Diagnostics;
 
 namespace Ordo.TestSupport;
 
-/// <summary>Waits for a condition that lies in other processes and tells nobody when it comes true.</summary>
+/// <summary>Polls for a condition that has no notification, such as the state of another process.</summary>
 public static class Eventually
 {
-    /// <summary>How long anything may take that should take a moment: far above what a loaded machine needs.</summary>
+    /// <summary>The default timeout for waits in tests. It is far longer than a busy machine needs.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>How often it is looked: seldom enough to leave the processor to those who are waited for.</summary>
+    /// <summary>The interval is long enough that polling does not starve the code under test.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Looks again and again until the condition is true.</summary>
-    /// <param name="description">What is waited for, or what is to be said when it never comes.</param>
-    /// <param name="condition">What must come true.</param>
-    /// <param name="timeout">How long it may take, when that is not <see cref="DefaultTimeout"/>.</param>
+    /// <summary>Polls until the condition is true. Fails the test on timeout.</summary>
+    /// <param name="description">Describes the expected condition in the failure message.</param>
+    /// <param name="condition">The condition to wait for.</param>
+    /// <param name="timeout">The maximum wait. The default is <see cref="DefaultTimeout"/>.</param>
     public static async Task TrueAsync(Func<string> description, Func<Task<bool>> condition, TimeSpan? timeout = null)
     {
         using var timer = new PeriodicTimer(PollInterval);
@@ -23,7 +23,7 @@ public static class Eventually
         {
             if (Stopwatch.GetElapsedTime(startedAt) > (timeout ?? DefaultTimeout))
             {
-                Assert.Fail($"Waited {timeout ?? DefaultTimeout} in vain: {description()}.");
+                Assert.Fail($"Timed out after {timeout ?? DefaultTimeout} waiting for: {description()}.");
             }
 
             await timer.WaitForNextTickAsync(TestContext.Current.CancellationToken);

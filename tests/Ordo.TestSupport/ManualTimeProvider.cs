@@ -3,16 +3,18 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Ordo.TestSupport;
 
-/// <summary>A clock whose timers end when a test says so.</summary>
+/// <summary>A time provider whose timers are fired explicitly by the test.</summary>
 public sealed class ManualTimeProvider : FakeTimeProvider
 {
     private readonly Channel<ManualTimer> _createdTimers = Channel.CreateUnbounded<ManualTimer>();
 
-    /// <summary>The next timer that was started, as soon as there is one.</summary>
+    /// <summary>Returns the next timer in order of creation, and waits if there is none yet.</summary>
     public ValueTask<ManualTimer> WaitForNextCreatedTimerAsync() =>
         _createdTimers.Reader.ReadAsync(TestContext.Current.CancellationToken);
 
-    /// <summary>Lets the time of the next timer go by, as soon as there is one, and tells how much it was.</summary>
+    /// <summary>
+    /// Waits for the next timer, advances the clock by its due time, fires it, and returns that time.
+    /// </summary>
     public async Task<TimeSpan> AdvanceToAndFireNextTimerAsync()
     {
         var timer = await WaitForNextCreatedTimerAsync();
@@ -34,7 +36,7 @@ public sealed class ManualTimeProvider : FakeTimeProvider
 
         public TimeSpan DueTime => dueTime;
 
-        /// <summary>Completes when nobody waits for the timer any more.</summary>
+        /// <summary>Completes when the timer is disposed.</summary>
         public Task DisposedTask => _disposedSignal.Task;
 
         public void Fire() => fire();

@@ -1,16 +1,16 @@
 namespace Ordo.TestSupport;
 
-/// <summary>What a page tells a reader to type in a shell.</summary>
+/// <summary>Extracts shell commands from a Markdown page.</summary>
 public static class MarkdownGuide
 {
     private const string CodeFence = "```";
     private const string ShellBlockStart = "```sh";
 
-    /// <summary>How a block of shell begins whose commands run until somebody ends them.</summary>
+    /// <summary>Opens a block whose commands run until they are stopped.</summary>
     private const string LongRunningShellBlockStart = "```sh server";
 
-    /// <summary>The lines of all blocks of shell, in the order of the page.</summary>
-    /// <param name="page">The page, named from the root of the repository.</param>
+    /// <summary>Returns the lines of all shell blocks in order.</summary>
+    /// <param name="page">The path of the page, relative to the repository root.</param>
     public static IReadOnlyList<(string Line, bool IsServer)> ReadShellCommands(string page)
     {
         var commands = new List<(string Line, bool IsServer)>();

@@ -1,10 +1,10 @@
 namespace Ordo.TestSupport;
 
-/// <summary>A program that has ended.</summary>
+/// <summary>The exit code and output of a process.</summary>
 public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLines, IReadOnlyList<string> ErrorLines)
 {
     /// <summary>
-    /// Fails unless it ended with this code, no output, and exactly one line on standard error with these words.
+    /// Asserts the exit code, that standard output is empty, and that standard error is one line with all fragments.
     /// </summary>
     public void AssertFailedWithOneErrorLine(int exitCode, params IReadOnlyList<string> fragments)
     {
@@ -14,7 +14,7 @@ public sealed record ProcessResult(int ExitCode, IReadOnlyList<string> OutputLin
         Assert.All(fragments, fragment => Assert.Contains(fragment, line, StringComparison.Ordinal));
     }
 
-    /// <summary>The output of a program that succeeded.</summary>
+    /// <summary>Asserts that the exit code is 0 and returns the standard output.</summary>
     public IReadOnlyList<string> AssertSuccess()
     {
         // A program that runs in a terminal writes its errors to standard output.

@@ -16,7 +16,7 @@ public static class Repository
             ? Path.GetFullPath(overridePath)
             : GetExecutablePath("Ordo.Cli", "ordo");
 
-    /// <summary>The executable of a project that was built with these tests.</summary>
+    /// <summary>Returns the executable's path for a project that was built with these tests.</summary>
     public static string GetExecutablePath(string project, string program)
     {
         var path = Path.GetFullPath(
@@ -25,7 +25,7 @@ public static class Repository
         return File.Exists(path)
             ? path
             : throw new InvalidOperationException(
-                $"There is no {path}: build {project} in the configuration {BuildConfiguration}."
+                $"{path} does not exist. Build {project} in the {BuildConfiguration} configuration."
             );
     }
 

@@ -1,12 +1,11 @@
 namespace Ordo.TestSupport;
 
-/// <summary>A folder of its own for a test, removed with everything in it.</summary>
+/// <summary>A temporary directory that is deleted with its contents on disposal.</summary>
 public sealed class TemporaryFolder : IDisposable
 {
-    /// <summary>Where it is.</summary>
     public string Path { get; } = Directory.CreateTempSubdirectory("ordo-test-").FullName;
 
-    /// <summary>The names of everything in it.</summary>
+    /// <summary>The sorted names of the directory's entries.</summary>
     public IReadOnlyList<string> FileAndFolderNames =>
         [
             .. Directory
@@ -15,7 +14,7 @@ public sealed class TemporaryFolder : IDisposable
                 .Order(StringComparer.Ordinal),
         ];
 
-    /// <summary>The path of what has a name in it, or is to have.</summary>
+    /// <summary>The full path of an entry, which does not need to exist.</summary>
     public string this[string name] => System.IO.Path.Combine(Path, name);
 
     /// <inheritdoc/>

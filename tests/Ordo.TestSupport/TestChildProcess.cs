@@ -6,16 +6,13 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.TestSupport;
 
-/// <summary>
-/// A started program and what it prints. It is killed with the object, and at the latest with these tests.
-/// </summary>
+/// <summary>A child process with captured output. It is killed on disposal or when the test process exits.</summary>
 public sealed class TestChildProcess : IAsyncDisposable
 {
-    /// <summary>How much is shown of what a program printed that did not do as it should.</summary>
     private const int MaxOutputLinesInFailureMessage = 20;
 
     /// <summary>
-    /// What reads a setting of ours; a program under test must not see those of whoever runs the tests.
+    /// Variables with this prefix are not inherited, so that a developer's settings cannot affect a test.
     /// </summary>
     private const string OrdoEnvironmentVariablePrefix = "ORDO_";
 
@@ -27,7 +24,7 @@ public sealed class TestChildProcess : IAsyncDisposable
     private readonly CapturedOutputLines _standardErrorLines = new();
     private int _nextOutputLineIndex;
 
-    /// <summary>A limit of time ends these tests by SIGTERM, which is no exit of a process to .NET.</summary>
+    /// <summary>A run that times out receives SIGTERM, for which .NET does not raise <c>ProcessExit</c>.</summary>
     private static readonly PosixSignalRegistration SigtermRegistration = PosixSignalRegistration.Create(
         PosixSignal.SIGTERM,
         _ => KillAllRunningProcesses()
@@ -48,10 +45,9 @@ public sealed class TestChildProcess : IAsyncDisposable
         ExitCodeTask = MonitorExitAsync();
     }
 
-    /// <summary>Its process id.</summary>
     public int ProcessId { get; }
 
-    /// <summary>Its exit code, once it has ended and everything it printed was read.</summary>
+    /// <summary>Completes with the exit code after the process has exited and all its output has been read.</summary>
     public Task<int> ExitCodeTask { get; }
 
     /// <summary>The lines of its standard output so far.</summary>
@@ -61,9 +57,8 @@ public sealed class TestChildProcess : IAsyncDisposable
     public IReadOnlyList<string> ErrorLines => _standardErrorLines.Lines;
 
     /// <summary>
-    /// Starts a program in a working folder. Its standard input is open and empty. Ctrl-C and the end of a terminal
-    /// reach it also where these tests run in the background of a shell or under <c>nohup</c>, whose children are born
-    /// deaf to them.
+    /// Starts a program with an open standard input. SIGINT and SIGHUP are reset to their default handling, because the
+    /// child would otherwise ignore them when the tests run in the background or under <c>nohup</c>.
     /// </summary>
     public static TestChildProcess Start(
         string workingDirectory,
@@ -108,8 +103,8 @@ public sealed class TestChildProcess : IAsyncDisposable
     }
 
     /// <summary>
-    /// Starts a program that leads a group of its own, as a shell does in a terminal: <see cref="InterruptGroupAndWaitAsync"/>
-    /// reaches all that it starts, and not these tests.
+    /// Starts a program in a new process group, so that <see cref="InterruptGroupAndWaitAsync"/> signals it and its
+    /// descendants, but not the test process.
     /// </summary>
     public static TestChildProcess StartInNewProcessGroup(
         string workingDirectory,
@@ -121,7 +116,9 @@ public sealed class TestChildProcess : IAsyncDisposable
     public static TestChildProcess StartOrdo(string workingDirectory, params IReadOnlyList<string> arguments) =>
         Start(workingDirectory, Repository.OrdoExecutablePath, arguments);
 
-    /// <summary>Types a line in a shell; <c>./ordo</c> is <see cref="Repository.OrdoExecutablePath"/>.</summary>
+    /// <summary>
+    /// Starts a shell command, with <c>./ordo</c> replaced by <see cref="Repository.OrdoExecutablePath"/>.
+    /// </summary>
     public static TestChildProcess StartShellCommand(
         string workingDirectory,
         string line,
@@ -134,11 +131,11 @@ public sealed class TestChildProcess : IAsyncDisposable
             environment
         );
 
-    /// <summary>Runs <c>ordo</c> in a working folder to its end.</summary>
+    /// <summary>Runs <c>ordo</c> and waits for it to exit.</summary>
     public static Task<ProcessResult> RunOrdoAsync(string workingDirectory, params IReadOnlyList<string> arguments) =>
         RunAsync(workingDirectory, Repository.OrdoExecutablePath, arguments);
 
-    /// <summary>Runs a program to its end, with this and nothing more on its standard input.</summary>
+    /// <summary>Runs a program with the given standard input and waits for it to exit.</summary>
     public static async Task<ProcessResult> RunAsync(
         string workingDirectory,
         string program,
@@ -164,7 +161,6 @@ public sealed class TestChildProcess : IAsyncDisposable
         }
     }
 
-    /// <summary>Types a line.</summary>
     public Task WriteInputLineAsync(string line) => _process.StandardInput.WriteLineAsync(line);
 
     /// <summary>Writes all of its standard input and closes it.</summary>
@@ -174,24 +170,21 @@ public sealed class TestChildProcess : IAsyncDisposable
         CloseInput();
     }
 
-    /// <summary>Ends its standard input.</summary>
     public void CloseInput() => _process.StandardInput.Close();
 
-    /// <summary>The first line of its output that is meant; waits for it.</summary>
+    /// <summary>Waits for the first matching line of standard output.</summary>
     public async Task<string> WaitForOutputLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
     ) => (await WaitForLineAsync(_standardOutputLines, 0, predicate, description)).Line;
 
-    /// <summary>The first line of its standard error that is meant; waits for it.</summary>
+    /// <summary>Waits for the first matching line of standard error.</summary>
     public async Task<string> WaitForErrorLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
     ) => (await WaitForLineAsync(_standardErrorLines, 0, predicate, description)).Line;
 
-    /// <summary>
-    /// The first line of its output that is meant, behind the one that this gave before; waits for it.
-    /// </summary>
+    /// <summary>Waits for a matching line of standard output after the line that this method last returned.</summary>
     public async Task<string> WaitForNextOutputLineAsync(
         Func<string, bool> predicate,
         [CallerArgumentExpression(nameof(predicate))] string description = ""
@@ -207,7 +200,7 @@ public sealed class TestChildProcess : IAsyncDisposable
         return line;
     }
 
-    /// <summary>Its exit code; waits for its end.</summary>
+    /// <summary>Waits for the process to exit and returns the exit code.</summary>
     public async Task<int> WaitForExitAsync()
     {
         try
@@ -216,34 +209,34 @@ public sealed class TestChildProcess : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw CreateExceptionWithOutput($"It has not ended within {Eventually.DefaultTimeout}");
+            throw CreateExceptionWithOutput($"The process did not exit within {Eventually.DefaultTimeout}");
         }
     }
 
-    /// <summary>Ends its standard input, which many take as a reason to end, and waits for that.</summary>
+    /// <summary>Closes standard input and waits for the process to exit.</summary>
     public Task<int> CloseInputAndWaitAsync()
     {
         CloseInput();
         return WaitForExitAsync();
     }
 
-    /// <summary>What it printed and how it ended; waits for its end.</summary>
+    /// <summary>Waits for the process to exit and returns its exit code and output.</summary>
     public async Task<ProcessResult> WaitForResultAsync()
     {
         var exitCode = await WaitForExitAsync();
         return new ProcessResult(exitCode, OutputLines, ErrorLines);
     }
 
-    /// <summary>Asks it to end, as a service manager does, and waits.</summary>
+    /// <summary>Sends SIGTERM and waits for the process to exit.</summary>
     public Task<int> TerminateAndWaitAsync() => SignalAndWaitForExitAsync(UnixProcess.Terminate);
 
-    /// <summary>Does as a terminal does at Ctrl-C, and waits.</summary>
+    /// <summary>Sends SIGINT and waits for the process to exit.</summary>
     public Task<int> InterruptAndWaitAsync() => SignalAndWaitForExitAsync(UnixProcess.Interrupt);
 
-    /// <summary>Does as a terminal does at Ctrl-C to a group that it leads, and waits.</summary>
+    /// <summary>Sends SIGINT to the process group, as Ctrl+C does, and waits for the process to exit.</summary>
     public Task<int> InterruptGroupAndWaitAsync() => SignalAndWaitForExitAsync(UnixProcess.InterruptGroup);
 
-    /// <summary>Ends it without a word, as a crash does, and waits.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public Task<int> KillAndWaitAsync() => SignalAndWaitForExitAsync(UnixProcess.Kill);
 
     /// <inheritdoc/>
@@ -284,12 +277,12 @@ public sealed class TestChildProcess : IAsyncDisposable
             return await lines
                 .WaitForLineAsync(startIndex, predicate)
                 .WaitAsync(Eventually.DefaultTimeout, TestContext.Current.CancellationToken)
-                ?? throw CreateExceptionWithOutput($"It printed no line that is meant ({description}) and ended");
+                ?? throw CreateExceptionWithOutput($"The output ended without a matching line ({description})");
         }
         catch (TimeoutException)
         {
             throw CreateExceptionWithOutput(
-                $"It printed no line that is meant ({description}) within {Eventually.DefaultTimeout}"
+                $"The process printed no matching line ({description}) within {Eventually.DefaultTimeout}"
             );
         }
     }
@@ -300,9 +293,9 @@ public sealed class TestChildProcess : IAsyncDisposable
                 '\n',
                 [
                     $"{message}: {_commandLine}",
-                    "Its output:",
+                    "Standard output:",
                     .. OutputLines.TakeLast(MaxOutputLinesInFailureMessage),
-                    "Its standard error:",
+                    "Standard error:",
                     .. ErrorLines.TakeLast(MaxOutputLinesInFailureMessage),
                 ]
             )

@@ -4,22 +4,18 @@ using System.Net.Sockets;
 namespace Ordo.TestSupport;
 
 /// <summary>
-/// Ports on which nobody listens, below those that the system gives to outgoing connections. Each is given once: a test
-/// program takes them from blocks that are its own as long as it lives, so that two which run at the same time never
-/// meet.
+/// Allocates free ports below the ephemeral range, each only once. A test process reserves blocks of ports for its
+/// lifetime, so concurrent test processes never get the same port.
 /// </summary>
 public static class TestPortAllocator
 {
-    /// <summary>Below it stand the published ports of many programs.</summary>
+    /// <summary>Many programs have default ports below this value.</summary>
     private const int MinPort = 10_000;
 
-    /// <summary>Linux gives 32768 and more to outgoing connections (ip_local_port_range).</summary>
+    /// <summary>The ephemeral ports of Linux start at 32768 (ip_local_port_range).</summary>
     private const int MaxPortExclusive = 32_500;
 
-    /// <summary>
-    /// The most ports that one cluster or ring of the tests takes is 120; so 45 test programs have a block at the same
-    /// time.
-    /// </summary>
+    /// <summary>The largest test cluster needs 120 ports. This size gives 45 blocks.</summary>
     private const int PortsPerBlock = 500;
 
     private const int PortBlockCount = (MaxPortExclusive - MinPort) / PortsPerBlock;
@@ -27,8 +23,8 @@ public static class TestPortAllocator
     private static readonly Lock AllocationLock = new();
 
     /// <summary>
-    /// A file that is held open says to the others that its block is taken; the system closes it with this process,
-    /// however that ends.
+    /// The open lock files that reserve this process's blocks. The operating system releases them when the process
+    /// exits, even after a crash.
     /// </summary>
     private static readonly List<FileStream> PortBlockLockFiles = [];
 
@@ -42,18 +38,16 @@ public static class TestPortAllocator
     private static int _nextPairedPort;
     private static int _pairedPortBlockEnd;
 
-    /// <summary>A port for a listener of TCP.</summary>
     public static int AllocateTcp() => AllocateTcpRange(1);
 
-    /// <summary>A port for UDP.</summary>
     public static int AllocateUdp() => Allocate(1, port => CanBind(SocketType.Dgram, ProtocolType.Udp, port));
 
-    /// <summary>The first of so many ports in a row, at most 500, for listeners of TCP.</summary>
+    /// <summary>Allocates up to 500 consecutive TCP ports and returns the first.</summary>
     public static int AllocateTcpRange(int count) => Allocate(count, IsTcpPortFree);
 
     /// <summary>
-    /// The first of some ports in a row, each free together with the one so far below it: for servers with two ports at
-    /// a fixed distance.
+    /// Allocates two ranges of TCP ports that are <paramref name="distance"/> apart, for servers that derive one port
+    /// from another. Returns the first port of the higher range.
     /// </summary>
     public static int AllocateTwoTcpRangesAtDistance(int count, int distance)
     {
@@ -77,7 +71,7 @@ public static class TestPortAllocator
         }
     }
 
-    /// <summary>Whether a listener of TCP can be opened on a port, whatever address of this machine it takes.</summary>
+    /// <summary>Returns whether a TCP port is free on all local addresses.</summary>
     public static bool IsTcpPortFree(int port) => CanBind(SocketType.Stream, ProtocolType.Tcp, port);
 
     private static int Allocate(int count, Func<int, bool> isFree)
@@ -103,7 +97,7 @@ public static class TestPortAllocator
         }
     }
 
-    /// <param name="pairDistance">How far below it another block is to be claimed as well; 0 for none.</param>
+    /// <param name="pairDistance">The distance to a second, lower block to reserve, or 0 for none.</param>
     private static int ClaimPortBlock(int pairDistance = 0)
     {
         var start = Random.Shared.Next(PortBlockCount);
@@ -116,12 +110,13 @@ public static class TestPortAllocator
                 && (pairDistance == 0 || TryClaimPortBlock(first - pairDistance))
             )
             {
-                return first; // One whose twin is taken stays claimed: there are enough.
+                return first; // Earlier blocks whose pair was unavailable stay reserved. There are enough blocks.
             }
         }
 
         throw new InvalidOperationException(
-            $"All blocks of ports from {MinPort} to {MaxPortExclusive} are taken; {PortBlockLockDirectory} has a file for each."
+            $"All port blocks from {MinPort} to {MaxPortExclusive} are reserved. "
+                + $"Check which processes hold the lock files in {PortBlockLockDirectory}."
         );
     }
 
@@ -142,14 +137,14 @@ public static class TestPortAllocator
         }
         catch (IOException)
         {
-            return false; // Somebody has it.
+            return false; // The block is already reserved.
         }
     }
 
     private static bool CanBind(SocketType type, ProtocolType protocol, int port)
     {
-        // Without an address family it is one for IPv4 and IPv6, where there is both: whoever listens on any address of
-        // the machine is in its way.
+        // Without an address family, the socket is dual-stack if IPv6 is available. It therefore conflicts with a
+        // listener on any local address.
         using var socket = new Socket(type, protocol);
         try
         {
@@ -161,7 +156,8 @@ public static class TestPortAllocator
             );
             if (type == SocketType.Stream)
             {
-                socket.Listen(); // .NET binds with SO_REUSEADDR: only here is a port refused that another such socket is bound to.
+                // .NET binds with SO_REUSEADDR, so a conflict with another such socket may appear only in Listen.
+                socket.Listen();
             }
 
             return true;

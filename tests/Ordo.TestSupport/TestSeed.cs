@@ -44,7 +44,8 @@ public static class TestSeed
     /// <summary>Checks an FsCheck property with values that are generated from the seed.</summary>
     public static void CheckWithTestSeed(this Property property)
     {
-        const ulong Gamma = 0x9E3779B97F4A7C15; // FsCheck's generator is SplitMix64, and this is its standard increment.
+        // FsCheck's generator is SplitMix64, and this is its standard increment.
+        const ulong Gamma = 0x9E3779B97F4A7C15;
         property.Check(Config.QuickThrowOnFailure.WithQuietOnSuccess(true).WithReplay((ulong)Get(), Gamma));
     }
 

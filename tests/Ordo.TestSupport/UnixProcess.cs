@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Ordo.TestSupport;
 
-/// <summary>Signals to one process, by its id.</summary>
+/// <summary>Signals and inspects processes by process ID.</summary>
 public static partial class UnixProcess
 {
     private const int SigHup = 1;
@@ -12,14 +12,13 @@ public static partial class UnixProcess
     private const int SigCont = 18;
     private const int SigStop = 19;
 
-    /// <summary>SIGKILL: it ends without a word, as in a crash.</summary>
+    /// <summary>Sends SIGKILL.</summary>
     public static void Kill(int pid) => Assert.Equal(0, SendSignal(pid, SigKill));
 
-    /// <summary>Whether a process is gone, waited for by its parent or not.</summary>
+    /// <summary>Returns whether a process has exited. A zombie counts as exited.</summary>
     public static bool HasExited(int pid) =>
         ReadProcFile($"/proc/{pid}/stat") is not { } stat || stat.Split(") ")[^1].StartsWith('Z');
 
-    /// <summary>The processes that a process has started and that have not ended.</summary>
     public static IReadOnlyList<int> GetChildProcessIds(int pid) =>
         [
             .. GetThreadDirectories(pid)
@@ -29,31 +28,28 @@ public static partial class UnixProcess
                 .Select(int.Parse),
         ];
 
-    /// <summary>The processes that a process has started, those that these have started, and so on.</summary>
     public static IReadOnlyList<int> GetDescendantProcessIds(int pid) =>
         [.. GetChildProcessIds(pid).SelectMany(child => GetDescendantProcessIds(child).Prepend(child))];
 
-    /// <summary>The command line of a process; empty when it is gone.</summary>
+    /// <summary>Returns the command line of a process, or an empty string if it has exited.</summary>
     public static string GetCommandLine(int pid) => (ReadProcFile($"/proc/{pid}/cmdline") ?? "").Replace('\0', ' ');
 
-    /// <summary>SIGINT: Ctrl-C.</summary>
+    /// <summary>Sends SIGINT.</summary>
     public static void Interrupt(int pid) => Assert.Equal(0, SendSignal(pid, SigInt));
 
-    /// <summary>SIGTERM: it is asked to end.</summary>
+    /// <summary>Sends SIGTERM.</summary>
     public static void Terminate(int pid) => Assert.Equal(0, SendSignal(pid, SigTerm));
 
-    /// <summary>SIGSTOP: it is there, and does nothing.</summary>
+    /// <summary>Sends SIGSTOP.</summary>
     public static void Suspend(int pid) => Assert.Equal(0, SendSignal(pid, SigStop));
 
-    /// <summary>SIGCONT: it goes on.</summary>
+    /// <summary>Sends SIGCONT.</summary>
     public static void Resume(int pid) => Assert.Equal(0, SendSignal(pid, SigCont));
 
-    /// <summary>
-    /// SIGINT to a process and all that it started and that has not left its group, as Ctrl-C in a terminal.
-    /// </summary>
+    /// <summary>Sends SIGINT to a process group, as Ctrl+C in a terminal does.</summary>
     public static void InterruptGroup(int leaderPid) => Assert.Equal(0, SendSignal(-leaderPid, SigInt));
 
-    /// <summary>SIGHUP: its terminal is gone.</summary>
+    /// <summary>Sends SIGHUP.</summary>
     public static void SendHangUpSignal(int pid) => Assert.Equal(0, SendSignal(pid, SigHup));
 
     private static string[] GetThreadDirectories(int pid)
@@ -64,11 +60,11 @@ public static partial class UnixProcess
         }
         catch (IOException)
         {
-            return []; // It has ended meanwhile.
+            return []; // The process has exited.
         }
     }
 
-    /// <summary>What the system tells of a process or thread; null when it is gone.</summary>
+    /// <summary>Reads a file in <c>/proc</c>. Returns null if the process or thread has exited.</summary>
     private static string? ReadProcFile(string path)
     {
         try

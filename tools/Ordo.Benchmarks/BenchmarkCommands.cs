@@ -9,18 +9,17 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>What this program measures beyond <c>ordo bench next</c>.</summary>
+/// <summary>The benchmark commands that this tool offers in addition to <c>ordo bench next</c>.</summary>
 internal static class BenchmarkCommands
 {
     private const string CommandLinePrefix = "dotnet run -c Release --project tools/Ordo.Benchmarks --";
     private const int MaxRestartBenchIdCount = 100_000_000;
 
-    /// <summary>A member inside this process.</summary>
     public static CliCommand CreateEmbeddedBenchCommand()
     {
         var command = new CliCommand(
             "embedded",
-            "Measures a member inside this process, as AddOrdoMember() hosts one: one id for each call, and no socket.",
+            "Measures an in-process member hosted by AddOrdoMember(), with one ID per call and no network.",
             $"{CommandLinePrefix} embedded --callers 1,64"
         );
         return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 1, async (_, options, json, stop) =>
@@ -36,18 +35,16 @@ internal static class BenchmarkCommands
         });
     }
 
-    /// <summary>A cluster beside etcd.</summary>
     public static CliCommand CreateEtcdComparisonCommand()
     {
         var members = BenchCommand.CreateMemberCountOption();
         var useEtcdBackend = new Option<bool>("--etcd-backend")
         {
-            Description =
-                "Have the same etcd order for the cluster; it has three servers then, whatever --members says.",
+            Description = "Also use etcd as Ordo's log backend. etcd then has three servers, regardless of --members.",
         };
         var command = new CliCommand(
             "etcd",
-            "Measures a cluster and etcd in turns on the same disk: one id, or one put of a key, for each request.",
+            "Compares Ordo and etcd in alternating rounds on the same disk, with one ID or one put per request.",
             $"{CommandLinePrefix} etcd --callers 1,64,256 --seconds 5",
             $"{CommandLinePrefix} etcd --etcd-backend"
         )
@@ -89,12 +86,12 @@ internal static class BenchmarkCommands
         );
     }
 
-    /// <summary>Messages beside ids, Redis Streams and etcd.</summary>
     public static CliCommand CreatePublishBenchCommand()
     {
         var command = new CliCommand(
             "topics",
-            "Measures messages of 100 bytes, one for each request, in turns with ids, with XADD on one Redis that flushes each write, and with puts to etcd that somebody watches.",
+            "Compares publishing single 100-byte messages with issuing IDs, with XADD on one Redis server that "
+                + "flushes every write, and with puts to watched etcd keys.",
             $"{CommandLinePrefix} topics --callers 64,256 --seconds 3"
         );
         return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 3, async (_, options, json, stop) =>
@@ -173,12 +170,11 @@ internal static class BenchmarkCommands
         );
     }
 
-    /// <summary>Numbers of documents beside ids.</summary>
     public static CliCommand CreateRegisterNumberBenchCommand()
     {
         var command = new CliCommand(
             "numbers",
-            "Measures numbers with a text and a line in a register, in turns with ids.",
+            "Compares formatted numbers that are recorded in a register with plain IDs, in alternating rounds.",
             $"{CommandLinePrefix} numbers --callers 64 --rounds 15"
         );
         return BenchCommand.AddBenchmarkOptionsAndAction(command, defaultRounds: 3, async (_, options, json, stop) =>
@@ -200,31 +196,29 @@ internal static class BenchmarkCommands
         });
     }
 
-    /// <summary>What a full register takes.</summary>
     public static CliCommand CreateRegisterMemoryBenchCommand()
     {
         var command = new CliCommand(
             "register-memory",
-            "Prints what a million numbers take in a member's memory.",
+            "Measures the memory that a member needs for one million numbers.",
             $"{CommandLinePrefix} register-memory"
         );
         command.SetAction(_ => RegisterMemoryBench.Run());
         return command;
     }
 
-    /// <summary>What readers of a topic get.</summary>
     public static CliCommand CreateTopicReadersBenchCommand()
     {
         var seconds = CliOptions.SecondsOption(
             "--seconds",
-            "How long messages are published for each figure; 5 when it is not given.",
+            "How long to publish messages for each measurement. Default 5.",
             1,
             600
         );
         var data = BenchCommand.CreateDataDirectoryOption();
         var command = new CliCommand(
             "readers",
-            "Measures how soon, how fast and by how many readers the messages of a topic are read.",
+            "Measures the delivery latency, replay throughput and fan-out of a topic.",
             $"{CommandLinePrefix} readers --seconds 5"
         )
         {
@@ -246,12 +240,11 @@ internal static class BenchmarkCommands
         return command;
     }
 
-    /// <summary>What many ids cost a member.</summary>
     public static CliCommand CreateRestartBenchCommand()
     {
         var ids = CliOptions.IntegerOption(
             "--ids",
-            "How many ids are given first; 1000000 when it is not given.",
+            "The number of IDs to issue before the restarts. Default 1000000.",
             0,
             MaxRestartBenchIdCount
         );
@@ -262,7 +255,7 @@ internal static class BenchmarkCommands
         );
         var command = new CliCommand(
             "restart",
-            "Gives many ids; then prints the memory of each member, kills it, and measures how soon it is ready again.",
+            "Issues IDs, and then measures each member's memory use and its restart time after SIGKILL.",
             $"{CommandLinePrefix} restart --ids 100000"
         )
         {
@@ -289,13 +282,12 @@ internal static class BenchmarkCommands
         return command;
     }
 
-    /// <summary>What callers notice of changes.</summary>
     public static CliCommand CreateMembershipChangeBenchCommand()
     {
-        var callers = CliOptions.IntegerOption("--callers", "How many ask at once. Default 32.", 1, 10_000);
+        var callers = CliOptions.IntegerOption("--callers", "The number of concurrent callers. Default 32.", 1, 10_000);
         var mebibytes = CliOptions.IntegerOption(
             "--mebibytes",
-            "How much an empty member has to get. Default 480.",
+            "The amount of topic data, in MiB, that a replaced member must receive. Default 480.",
             1,
             900
         );
@@ -325,7 +317,6 @@ internal static class BenchmarkCommands
         return command;
     }
 
-    /// <summary>The start-up time and the throughput of the fixed sequencer.</summary>
     public static CliCommand CreateTcpIdsBenchCommand()
     {
         var servers = CliOptions.IntegerOption("--servers", "The number of servers. Default 5.", 1, 1000);

@@ -4,12 +4,12 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>Measures one load, or two in turns, and prints what came of it.</summary>
+/// <summary>Measures one or more workloads in alternating rounds and prints the results.</summary>
 internal static class BenchmarkComparison
 {
-    /// <summary>Measures and prints.</summary>
-    /// <exception cref="CommandException">Something does not answer, or an id was lost or doubled.</exception>
-    /// <exception cref="OperationCanceledException">It was stopped.</exception>
+    /// <summary>Runs the workloads and prints the results as text or JSON.</summary>
+    /// <exception cref="CommandException">A server did not respond, or an ID was lost or duplicated.</exception>
+    /// <exception cref="OperationCanceledException">The benchmark was canceled.</exception>
     public static async Task MeasureAndPrintAsync(
         BenchOptions options,
         IReadOnlyList<BenchmarkSeries> allSeries,
@@ -60,7 +60,10 @@ internal static class BenchmarkComparison
             }
 
             table.WriteToConsole();
-            Console.Out.WriteLine("The fastest round of each; round by round: the median, and the quartiles.");
+            Console.Out.WriteLine(
+                "Each ratio compares the fastest rounds. "
+                    + "'round by round' shows the median and quartiles of the per-round ratios."
+            );
         }
 
         NextIdBenchmarkReport.WriteIdCheckSummary(allSeries[0]);
@@ -85,7 +88,8 @@ internal static class BenchmarkComparison
         );
 
     /// <summary>
-    /// Runs that follow each other share the noise of the machine, which the fastest of each need not.
+    /// Formats the median and quartiles of the per-round ratios. Consecutive runs see similar background load, so these
+    /// ratios are less noisy than the ratio of the fastest runs.
     /// </summary>
     private static string FormatThroughputRatioQuartiles(
         IReadOnlyList<LoadResult> runs,
@@ -101,7 +105,7 @@ internal static class BenchmarkComparison
         return $"{median:F2} ({ratios[ratios.Count / 4]:F2} to {ratios[^(1 + (ratios.Count / 4))]:F2})";
     }
 
-    /// <summary>How many times as fast as another load one is, for each plan.</summary>
+    /// <summary>Returns the ratio of a workload's best throughput to the baseline's, for each load plan.</summary>
     private static IEnumerable<double> ComputeThroughputRatios(BenchmarkSeries series, BenchmarkSeries baseline) =>
         series.FastestResultPerPlan.Zip(baseline.FastestResultPerPlan, (result, baselineResult) =>
             Math.Round(result.RequestsPerSecond / baselineResult.RequestsPerSecond, 3)

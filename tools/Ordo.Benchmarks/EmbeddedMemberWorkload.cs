@@ -9,7 +9,7 @@ using Ordo.Server.Embedded;
 namespace Ordo.Benchmarks;
 
 /// <summary>
-/// A member inside this process, as <c>AddOrdoMember()</c> hosts it, under load: no socket is on the way of an id.
+/// Requests IDs from an in-process member hosted by <c>AddOrdoMember()</c>, without using the network.
 /// </summary>
 internal sealed class EmbeddedMemberWorkload : IBenchmarkWorkload, IAsyncDisposable
 {
@@ -28,8 +28,8 @@ internal sealed class EmbeddedMemberWorkload : IBenchmarkWorkload, IAsyncDisposa
     /// <inheritdoc/>
     public int MemberCount => 1;
 
-    /// <summary>Starts the member over a directory.</summary>
-    /// <exception cref="CommandException">It cannot start.</exception>
+    /// <summary>Starts the member with its data under the given directory.</summary>
+    /// <exception cref="CommandException">The member failed to start.</exception>
     public static async Task<EmbeddedMemberWorkload> StartAsync(string directory, CancellationToken stop)
     {
         var builder = Host.CreateEmptyApplicationBuilder(

@@ -10,19 +10,19 @@ using Ordo.Server.Options;
 namespace Ordo.Benchmarks;
 
 /// <summary>
-/// What callers notice while members are replaced, promoted and restarted, and how fast an empty member catches up.
+/// Measures throughput and latency while members are replaced and restarted, and how fast an empty member catches up.
 /// </summary>
 internal sealed class MembershipChangeBench : IAsyncDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan WarmUpDuration = TimeSpan.FromSeconds(10); // The members compile their code twice.
+    private static readonly TimeSpan WarmUpDuration = TimeSpan.FromSeconds(10); // Allows for tiered compilation.
     private static readonly TimeSpan SteadyStateDuration = TimeSpan.FromSeconds(5);
 
     private readonly TemporaryCluster _cluster;
     private readonly ApiServerAddress[] _apiAddresses;
     private readonly OrdoClient[] _loadClients;
     private readonly ConcurrentQueue<(long StartedAt, double LatencyMs, bool Failed)> _callRecords = new();
-    private readonly TextTable _resultsTable = new("while", "seconds", "ids/s", "slowest ms", "failed", "MB/s");
+    private readonly TextTable _resultsTable = new("phase", "seconds", "IDs/s", "slowest ms", "failed", "MB/s");
     private volatile bool _shouldStopCallers;
 
     private MembershipChangeBench(TemporaryCluster cluster)
@@ -42,10 +42,11 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
         ];
     }
 
-    /// <param name="mebibytes">How much the topics hold that an empty member has to get.</param>
+    /// <param name="mebibytes">The amount of topic data that a replaced member must receive.</param>
     public static async Task RunAsync(string directory, int callers, int mebibytes, CancellationToken stop)
     {
-        Environment.SetEnvironmentVariable("ORDO_topics__maxBytes", $"{1024 * 1024 * 1024}"); // For the members, which are started from here.
+        // The member processes inherit this variable.
+        Environment.SetEnvironmentVariable("ORDO_topics__maxBytes", $"{1024 * 1024 * 1024}");
         await using var cluster = await TemporaryCluster.StartAsync(directory, 3, stop);
         await using var bench = new MembershipChangeBench(cluster);
         await bench.FillTopicAsync(mebibytes, stop);
@@ -62,18 +63,18 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
         try
         {
             await Task.Delay(WarmUpDuration, stop);
-            await bench.MeasurePhaseAsync("nothing happens", () => Task.Delay(SteadyStateDuration, stop));
+            await bench.MeasurePhaseAsync("steady state", () => Task.Delay(SteadyStateDuration, stop));
             foreach (var member in cluster.Members)
             {
                 await bench.MeasurePhaseAsync($"member {member.Id} is killed", () =>
                     bench.KillMemberAndWaitToSettleAsync(member, stop)
                 );
-                await bench.MeasurePhaseAsync("the others go on", () => Task.Delay(SteadyStateDuration, stop));
-                await bench.MeasurePhaseAsync("it has lost its disk and joins anew", () =>
+                await bench.MeasurePhaseAsync("two members are running", () => Task.Delay(SteadyStateDuration, stop));
+                await bench.MeasurePhaseAsync("the member rejoins with an empty disk", () =>
                     bench.WipeAndRejoinMemberAsync(member, stop)
                 );
                 await bench.MeasurePhaseAsync(
-                    "it catches up until it votes",
+                    "the member catches up and becomes a voter",
                     () => bench.WaitUntilVoterAsync(member, stop),
                     mebibytes
                 );
@@ -150,7 +151,8 @@ internal sealed class MembershipChangeBench : IAsyncDisposable
     private async Task KillMemberAndWaitToSettleAsync(ClusterFileMember member, CancellationToken stop)
     {
         await _cluster.KillMemberAsync(member);
-        await Task.Delay(SteadyStateDuration, stop); // Callers find the other members, which compile what they have not done before.
+        // Allow time for the callers to fail over and for JIT compilation of newly used code.
+        await Task.Delay(SteadyStateDuration, stop);
     }
 
     private async Task WipeAndRejoinMemberAsync(ClusterFileMember member, CancellationToken stop)

@@ -2,7 +2,7 @@ using Ordo.Benchmarks;
 using Ordo.Benchmarks.Primary;
 using Ordo.Cli;
 
-// `ordo` with more verbs: the members under load are this program again, started with `serve`.
+// This tool is `ordo` with additional commands. It starts members by running itself with `serve`.
 return OrdoProgram.Run(
     args,
     ("embedded", BenchmarkCommands.CreateEmbeddedBenchCommand),

@@ -7,11 +7,11 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks;
 
-/// <summary>What a member needs for what it has given.</summary>
-/// <param name="MemberId">Its number.</param>
-/// <param name="ResidentMemoryBytes">Its resident memory when all ids were given.</param>
-/// <param name="DataDirectoryBytes">What its directory then takes.</param>
-/// <param name="TimeToReadyMs">How long it took from its new start, after a kill, until it was ready.</param>
+/// <summary>The resource use and restart time of one member.</summary>
+/// <param name="MemberId">The member's ID.</param>
+/// <param name="ResidentMemoryBytes">The resident memory after the IDs were issued.</param>
+/// <param name="DataDirectoryBytes">The size of the data directory after the IDs were issued.</param>
+/// <param name="TimeToReadyMs">The time from restarting the killed member until it was ready.</param>
 internal sealed record MemberRestartResult(
     int MemberId,
     double ResidentMemoryBytes,
@@ -19,30 +19,26 @@ internal sealed record MemberRestartResult(
     double TimeToReadyMs
 );
 
-/// <summary>What came of it all.</summary>
-/// <param name="IssuedIdCount">How many ids were given and checked.</param>
-/// <param name="IdIssuingSeconds">How long that took.</param>
-/// <param name="MemberResults">The members.</param>
+/// <summary>The result of the restart benchmark.</summary>
+/// <param name="IssuedIdCount">The number of IDs that were issued and checked.</param>
+/// <param name="IdIssuingSeconds">The time that it took to issue the IDs.</param>
+/// <param name="MemberResults">The results for each member.</param>
 internal sealed record RestartBenchResult(
     int IssuedIdCount,
     double IdIssuingSeconds,
     IReadOnlyList<MemberRestartResult> MemberResults
 );
 
-/// <summary>
-/// Gives many ids; then looks at the memory of each member, kills it, and waits until it is ready again.
-/// </summary>
+/// <summary>Issues IDs, and then measures each member's memory use and its restart time after SIGKILL.</summary>
 internal static class RestartBench
 {
     private const int CallersPerMember = 64;
     private const int IdsPerProgressUpdate = 10_000;
     private const double BytesPerMebibyte = 1024 * 1024;
 
-    /// <summary>Runs it on a cluster of its own, which is gone afterwards.</summary>
-    /// <exception cref="CommandException">
-    /// A member does not start, or an id was lost or duplicated over all the restarts.
-    /// </exception>
-    /// <exception cref="OperationCanceledException">It was stopped.</exception>
+    /// <summary>Runs the benchmark on a temporary cluster.</summary>
+    /// <exception cref="CommandException">A member failed to start, or an ID was lost or duplicated.</exception>
+    /// <exception cref="OperationCanceledException">The benchmark was canceled.</exception>
     public static async Task<RestartBenchResult> RunAsync(
         int ids,
         int members,
@@ -74,7 +70,7 @@ internal static class RestartBench
             recorder.Add(await workload.RequestIdsAsync(number % members), TimeSpan.Zero);
             if (number % IdsPerProgressUpdate == 0)
             {
-                progress.Show($"{number} of {ids} ids");
+                progress.Show($"{number} of {ids} IDs");
             }
         });
         var seconds = Stopwatch.GetElapsedTime(startedAt).TotalSeconds;
@@ -82,7 +78,7 @@ internal static class RestartBench
         var memberResults = new List<MemberRestartResult>();
         foreach (var (member, benchMember) in cluster.Members.Zip(benchMembers))
         {
-            progress.Show($"member {member.Id} is killed and started again");
+            progress.Show($"killing and restarting member {member.Id}");
             var resident = OrdoWorkload.FetchMetrics(benchMember).GetValueOrDefault("process_resident_memory_bytes");
             var files = new DirectoryInfo(cluster.GetDataDirectory(member)).EnumerateFiles(
                 "*",
@@ -109,7 +105,6 @@ internal static class RestartBench
             : new RestartBenchResult(recorder.Count, seconds, memberResults);
     }
 
-    /// <summary>For people.</summary>
     public static void WriteText(RestartBenchResult result)
     {
         var table = new TextTable("member", "RSS MiB", "disk MiB", "ready ms");
@@ -127,12 +122,12 @@ internal static class RestartBench
         Console.Out.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,
-                $"{result.IssuedIdCount} ids, all but the last of them in {result.IdIssuingSeconds:F1} s; none was lost or duplicated, the restarts included."
+                $"Issued {result.IssuedIdCount - 1} IDs in {result.IdIssuingSeconds:F1} s, and one after the restarts. "
+                    + $"None of the {result.IssuedIdCount} IDs was lost or duplicated."
             )
         );
     }
 
-    /// <summary>For programs.</summary>
     public static void WriteJson(RestartBenchResult result) =>
         Console.Out.WriteLine(
             JsonSerializer.Serialize(

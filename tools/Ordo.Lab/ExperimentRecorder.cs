@@ -10,8 +10,8 @@ using Ordo.StateMachine;
 namespace Ordo.Lab;
 
 /// <summary>
-/// Writes down what is to be seen of an experiment: how members stand every few milliseconds, and all messages and
-/// answers.
+/// Records an experiment for the page: the members' states at regular intervals, all peer messages and the client
+/// responses.
 /// </summary>
 internal sealed class ExperimentRecorder
 {
@@ -40,7 +40,6 @@ internal sealed class ExperimentRecorder
 
     public LabExperiment Experiment { get; }
 
-    /// <summary>Lets the world go on up to an instant, and writes nothing down.</summary>
     public void RunWithoutRecording(Instant time)
     {
         Experiment.RunUntil(time);
@@ -48,7 +47,7 @@ internal sealed class ExperimentRecorder
         _unreportedClientResponses.Clear();
     }
 
-    /// <summary>Lets the world go on up to an instant.</summary>
+    /// <summary>Runs the simulation until a time, and returns what was recorded.</summary>
     public string RunUntilAndReturnJson(Instant until)
     {
         var world = Experiment.World;
@@ -206,14 +205,14 @@ internal sealed class ExperimentRecorder
                     && result is { Status: CommandStatus.Ok, Payload: IssuedIds ids } => ids.FirstId == ids.LastId
                 ? $"{next.Name} {ids.FirstId}"
                 : $"{next.Name} {ids.FirstId}–{ids.LastId}",
-            NextIdsCommand next => outcome == AttemptOutcome.Completed ? $"{next.Name}: refused" : next.Name,
+            NextIdsCommand next => outcome == AttemptOutcome.Completed ? $"{next.Name}: rejected" : next.Name,
             PublishCommand publish => $"{publish.TopicName}: a message",
             _ => null,
         };
         return summary is null ? null
-            : outcome == AttemptOutcome.Unavailable ? $"{summary}: not done, to be tried again"
-            : outcome == AttemptOutcome.Unknown ? $"{summary}: no answer in time"
-            : result.IsReplayed ? $"{summary} (asked again, the same answer)"
+            : outcome == AttemptOutcome.Unavailable ? $"{summary}: unavailable, safe to retry"
+            : outcome == AttemptOutcome.Unknown ? $"{summary}: outcome unknown"
+            : result.IsReplayed ? $"{summary} (retry, same result)"
             : summary;
     }
 }

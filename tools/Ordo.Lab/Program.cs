@@ -10,23 +10,23 @@ using Ordo.Simulation;
 namespace Ordo.Lab;
 
 /// <summary>
-/// What the page calls. Times are microseconds of the world; everything else comes back as JSON
-/// (<see cref="ExperimentRecorder"/>).
+/// The methods that the page calls. Times are simulated microseconds, and recordings are JSON from
+/// <see cref="ExperimentRecorder"/>.
 /// </summary>
 internal static partial class Program
 {
-    private const int MaxVersionStringLength = 20; // Some of the commit behind it is enough.
+    private const int MaxVersionStringLength = 20; // This keeps a prefix of the commit hash.
 
     private static ExperimentRecorder? _recorder;
 
     private static void Main()
     {
-        // The page calls; nothing runs by itself.
+        // The page drives the simulation through the exported methods.
     }
 
-    /// <summary>Begins a world anew.</summary>
-    /// <param name="faults">Those to come, such as <c>12500000 kill-2, 14000000 start-2</c>.</param>
-    /// <returns>The version of the machine: addresses name it, since another one may go another way.</returns>
+    /// <summary>Starts a new simulation.</summary>
+    /// <param name="faults">The faults to schedule, such as <c>12500000 kill-2, 14000000 start-2</c>.</param>
+    /// <returns>The build version. URLs include it, because another build may run the same seed differently.</returns>
     [JSExport]
     internal static string Open(double seed, int memberCount, string faults)
     {
@@ -37,7 +37,7 @@ internal static partial class Program
         return version[..Math.Min(version.Length, MaxVersionStringLength)];
     }
 
-    /// <summary>Injects a fault now, or ends one, in place of all that were still to come.</summary>
+    /// <summary>Cancels all scheduled faults, and injects a fault or repair now.</summary>
     [JSExport]
     internal static void Inject(string spec)
     {
@@ -45,8 +45,8 @@ internal static partial class Program
         _recorder.Experiment.InjectFault(spec);
     }
 
-    /// <summary>Goes to an instant that was seen before, from one before it.</summary>
-    /// <param name="faults">All up to there.</param>
+    /// <summary>Replays the simulation from a restored memory snapshot up to a time.</summary>
+    /// <param name="faults">All faults before that time.</param>
     [JSExport]
     internal static void ReplayTo(double timeMicroseconds, string faults)
     {
@@ -54,7 +54,7 @@ internal static partial class Program
         _recorder.RunWithoutRecording(new Instant((long)timeMicroseconds));
     }
 
-    /// <summary>Lets the world go on, and gives what was to be seen.</summary>
+    /// <summary>Advances the simulation, and returns the recording as JSON.</summary>
     [JSExport]
     internal static string Run(double untilMicroseconds) =>
         _recorder!.RunUntilAndReturnJson(new Instant((long)untilMicroseconds));
@@ -70,7 +70,7 @@ internal static partial class Program
             && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var timeMicroseconds)
             ? new ManualFault(new Instant(timeMicroseconds), parts[1])
             : throw new FormatException(
-                $"'{text}' is no fault: write the microsecond and what is done, as in 12500000 kill-2."
+                $"Invalid fault '{text}'. Use a time in microseconds and a fault, such as '12500000 kill-2'."
             );
     }
 }

@@ -21,29 +21,26 @@ internal sealed class SimulationResult
 
     public ulong Seed { get; }
 
-    /// <summary>The promise that was broken; null when all were kept.</summary>
+    /// <summary>The violated invariant, or null if the run passed.</summary>
     public InvariantViolationException? Violation { get; }
 
     public SimulationCounters Counters { get; }
 
     public IReadOnlyDictionary<string, long> FaultCounts { get; }
 
-    /// <summary>How much time passed in the world.</summary>
     public TimeSpan SimulatedTime { get; }
 
-    /// <summary>How many events ran: equal for equal runs.</summary>
+    /// <summary>The number of events that ran. A replay must have the same number.</summary>
     public long EventCount { get; }
 
-    /// <summary>The character of the seed, in a few words.</summary>
+    /// <summary>The cluster size and the fault theme.</summary>
     public string ProfileSummary { get; }
 
     /// <summary>Where and why it failed, in one line.</summary>
     public string FailureMessage =>
         $"seed {Seed} ({ProfileSummary}) at {SimulatedTime.TotalSeconds:F6} s, event {EventCount}: {Violation!.Message}";
 
-    /// <summary>
-    /// Runs a seed. The theme of its faults may be given; then seed and theme together say everything.
-    /// </summary>
+    /// <summary>Runs a seed. The seed and the optional fault theme determine the whole run.</summary>
     public static SimulationResult RunSeed(ulong seed, string? theme = null, TextWriter? trace = null)
     {
         var world = new SimulationWorld(seed, theme, trace);
@@ -56,7 +53,7 @@ internal sealed class SimulationResult
         return new SimulationResult(world, seed, violation);
     }
 
-    /// <summary>What INVARIANTS ask of each seed; a run that does less shows nothing.</summary>
+    /// <summary>Checks that the run had enough time, operations and faults to be meaningful.</summary>
     private static InvariantViolationException? CheckMinimumCoverage(SimulationWorld world)
     {
         var faults = world.FaultScheduler.CountsByKind;

@@ -9,6 +9,6 @@ return args switch
 
 static int PrintUsage()
 {
-    Console.Error.WriteLine("Ordo.Simulator: expected `simulate` or `injected-bugs`; docs/SIMULATOR.md says more.");
+    Console.Error.WriteLine("Ordo.Simulator: expected `simulate` or `injected-bugs`. See docs/SIMULATOR.md.");
     return 2;
 }

@@ -3,9 +3,7 @@ using Ordo.Architecture.Tests.Scripts;
 
 namespace Ordo.Architecture.Tests.Docs;
 
-/// <summary>
-/// The pages say what is true. That their commands also work, the end-to-end tests show by running them.
-/// </summary>
+/// <summary>Checks the links and command names in the documentation. The end-to-end tests run the commands.</summary>
 [Collection(ScriptSandbox.SerialProcessTestCollectionName)]
 public sealed class DocsTests
 {

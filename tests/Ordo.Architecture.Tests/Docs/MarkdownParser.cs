@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Ordo.Architecture.Tests.Docs;
 
-/// <summary>What the pages tell a reader to type, and where they send him.</summary>
+/// <summary>Extracts shell commands and links from Markdown pages.</summary>
 internal static partial class MarkdownParser
 {
-    /// <summary>The lines of the blocks that are marked <c>sh</c>, comments taken off, empty ones left out.</summary>
+    /// <summary>Returns the lines of the <c>sh</c> blocks, without comments and empty lines.</summary>
     public static IEnumerable<string> GetShellCommands(string page) =>
         ShellBlockRegex()
             .Matches(page.ReplaceLineEndings("\n"))
@@ -13,21 +13,21 @@ internal static partial class MarkdownParser
             .Select(line => ShellCommentRegex().Replace(line, "").Trim())
             .Where(line => line.Length > 0);
 
-    /// <summary>The verbs behind <c>./ordo</c> in <paramref name="commands"/>, each once.</summary>
+    /// <summary>Returns the distinct command names that follow <c>./ordo</c>.</summary>
     public static IEnumerable<string> GetOrdoCommandNames(IEnumerable<string> commands) =>
         commands
             .SelectMany(command => OrdoCommandRegex().Matches(command))
             .Select(match => match.Groups["command"].Value)
             .Distinct(StringComparer.Ordinal);
 
-    /// <summary>The verbs that the executable's own help lists.</summary>
+    /// <summary>Returns the command names that the CLI's help lists.</summary>
     public static IReadOnlyList<string> GetCommandNamesFromHelp(string help)
     {
         var section = HelpCommandsSectionRegex().Match(help.ReplaceLineEndings("\n")).Groups["body"].Value;
         return [.. HelpCommandEntryRegex().Matches(section).Select(entry => entry.Groups["command"].Value)];
     }
 
-    /// <summary>The relative targets of the links of a page, without what stands behind <c>#</c>.</summary>
+    /// <summary>Returns the targets of a page's relative links, without their URL fragments.</summary>
     public static IEnumerable<string> GetRelativeLinks(string page) =>
         LinkRegex()
             .Matches(page)

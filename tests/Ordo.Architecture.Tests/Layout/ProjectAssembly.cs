@@ -5,7 +5,7 @@ namespace Ordo.Architecture.Tests.Layout;
 /// <summary>The assemblies of the repository as they were built together with these tests.</summary>
 internal static class ProjectAssembly
 {
-    /// <summary>The assembly of a library, by the name of its project.</summary>
+    /// <summary>Loads an assembly by the name of its project.</summary>
     public static Assembly Load(string project) =>
         Assembly.LoadFrom(Path.Combine(AppContext.BaseDirectory, project + ".dll"));
 }

@@ -4,8 +4,7 @@ using System.Reflection.PortableExecutable;
 namespace Ordo.Architecture.Tests.Purity;
 
 /// <summary>
-/// What a built assembly takes from other assemblies, read from its metadata. A signature that only names a type
-/// counts: an interface that mentions a task has a task in it.
+/// The external references in an assembly's metadata. They include types that appear only in signatures.
 /// </summary>
 /// <param name="AssemblyNames">Names of the assemblies it references.</param>
 /// <param name="TypeNames">Full names of the types it references.</param>

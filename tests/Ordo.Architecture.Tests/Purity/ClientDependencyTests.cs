@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Ordo.Architecture.Tests.Purity;
 
-/// <summary>The client library brings no server into its users' programs.</summary>
+/// <summary>Checks that the client library does not depend on ASP.NET Core.</summary>
 public sealed class ClientDependencyTests
 {
     [Theory]
@@ -10,8 +10,7 @@ public sealed class ClientDependencyTests
     [InlineData("Ordo.Protocol")]
     public void Client_does_not_depend_on_AspNetCore(string project)
     {
-        // The file is written by the build for exactly this look (src/Ordo.Client/Ordo.Client.csproj): a library has
-        // none of its own.
+        // Libraries normally have no runtimeconfig.json. Ordo.Client.csproj generates one for this check.
         Assert.Equal(["Microsoft.NETCore.App"], GetRuntimeFrameworkNames("Ordo.Client"));
         var assemblies = AssemblyExternalReferences.FromProject(project).AssemblyNames;
         Assert.NotEmpty(assemblies);

@@ -4,9 +4,8 @@ using System.Reflection.Emit;
 namespace Ordo.Architecture.Tests.Purity;
 
 /// <summary>
-/// What the types of one namespace take, where only a part of an assembly is to be pure: their signatures, their fields
-/// and locals, and what the bodies of their methods name, compiled lambdas and state machines included. The metadata of
-/// an assembly tells this only for the whole of it.
+/// Finds the types and members that a set of types references in signatures, fields, locals and method bodies. Rules
+/// for a part of an assembly need this scan, because metadata lists references only for the whole assembly.
 /// </summary>
 internal sealed class ILReferenceScanner
 {
@@ -29,10 +28,10 @@ internal sealed class ILReferenceScanner
 
     private ILReferenceScanner() { }
 
-    /// <summary>Each type that is named, generic ones without their arguments, which are named themselves.</summary>
+    /// <summary>The referenced types. A generic type's definition and its arguments are listed separately.</summary>
     public IReadOnlyCollection<Type> ReferencedTypes => _referencedTypes;
 
-    /// <summary>The same in the words of <see cref="PurityRules"/>.</summary>
+    /// <summary>The references in the form that <see cref="PurityRules"/> checks.</summary>
     public AssemblyExternalReferences ReferencedNames =>
         new(
             [.. _referencedTypes.Select(type => type.Assembly.GetName().Name!).Distinct()],
@@ -40,7 +39,6 @@ internal sealed class ILReferenceScanner
             [.. _referencedMemberNames]
         );
 
-    /// <summary>Reads <paramref name="types"/>.</summary>
     public static ILReferenceScanner Scan(IEnumerable<Type> types)
     {
         var scanner = new ILReferenceScanner();
@@ -144,7 +142,7 @@ internal sealed class ILReferenceScanner
     private static Type GetTypeDefinition(Type type) =>
         type.IsConstructedGenericType ? type.GetGenericTypeDefinition() : type;
 
-    /// <summary>The tokens of the types and members that a body names.</summary>
+    /// <summary>Returns the metadata tokens of the types and members that a method body references.</summary>
     private static IEnumerable<int> ReadMetadataTokens(byte[] code)
     {
         for (var offset = 0; offset < code.Length; )

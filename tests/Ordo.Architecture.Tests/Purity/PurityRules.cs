@@ -1,8 +1,8 @@
 namespace Ordo.Architecture.Tests.Purity;
 
 /// <summary>
-/// A pure project computes: messages and instants in, effects out. It has no way to reach a disk, a network, a thread,
-/// a clock or chance, so that the same input gives the same output, in the product and in the simulator.
+/// The rules for pure projects, which must not use the disk, the network, threads, clocks or unseeded randomness. The
+/// same input then produces the same output in production and in the simulator.
 /// </summary>
 internal static class PurityRules
 {
@@ -31,7 +31,7 @@ internal static class PurityRules
         "System.Runtime.CompilerServices.IAsyncStateMachine",
     ];
 
-    /// <summary>What an assembly takes that a pure one must not; nothing when it is pure.</summary>
+    /// <summary>Returns the references that a pure assembly must not have.</summary>
     public static IEnumerable<string> FindViolations(AssemblyExternalReferences references)
     {
         var assemblies = references.AssemblyNames.Where(name =>
@@ -41,8 +41,7 @@ internal static class PurityRules
             BannedNamespaces.Any(name => IsSameOrNestedName(type, name)) || BannedTypeNames.Contains(type)
         );
 
-        // The compiler writes the current thread's number into each iterator; everything else of Environment is
-        // configuration.
+        // Compiler-generated iterators read the current thread ID. All other members of Environment are banned.
         var members = references.MemberNames.Where(member =>
             (
                 IsSameOrNestedName(member, "System.Environment")

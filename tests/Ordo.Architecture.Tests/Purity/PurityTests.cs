@@ -2,7 +2,7 @@ using Ordo.Architecture.Tests.Layout;
 
 namespace Ordo.Architecture.Tests.Purity;
 
-/// <summary>The core is a machine: the pure assemblies take nothing that is not computation.</summary>
+/// <summary>Checks the pure assemblies against <see cref="PurityRules"/>.</summary>
 public sealed class PurityTests
 {
     public static TheoryData<string> PureProjectNames =>

@@ -3,8 +3,7 @@ using Ordo.Architecture.Tests.Layout;
 namespace Ordo.Architecture.Tests.Purity;
 
 /// <summary>
-/// The simulator runs the product: the same member, with another disk, network and clock, and none of the machine's
-/// own.
+/// Checks that the simulator runs the production member with only a simulated disk, network and clock.
 /// </summary>
 public sealed class SimulatorPurityTests
 {

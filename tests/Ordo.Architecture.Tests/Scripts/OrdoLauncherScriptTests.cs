@@ -3,9 +3,8 @@ using System.Globalization;
 namespace Ordo.Architecture.Tests.Scripts;
 
 /// <summary>
-/// <c>./ordo</c> in a folder of its own, with a <c>dotnet</c> that builds by copying: its source is the program. So
-/// each rule of the script shows in milliseconds, and what a build does with the real compiler is left to the
-/// end-to-end tests.
+/// Tests the <c>./ordo</c> script in a sandbox. To keep the tests fast, a fake <c>dotnet</c> builds the program by
+/// copying its source file.
 /// </summary>
 [Collection(ScriptSandbox.SerialProcessTestCollectionName)]
 [Tier(TestTier.Integration)]
@@ -128,7 +127,7 @@ public sealed class OrdoLauncherScriptTests : IDisposable
     [Fact]
     public async Task Keeps_only_the_last_two_builds_and_builds_in_use()
     {
-        // A real program, so that its file is mapped into the process; it ends when its input does.
+        // Use a real binary, because the build must be mapped into a process. cat exits when its input is closed.
         File.Copy("/bin/cat", _sandbox.GetFullPath(FakeProgramSourcePath), overwrite: true);
         var running = _sandbox.StartScript();
         await running.StandardInput.WriteAsync("alive\n");

@@ -2,18 +2,16 @@ using System.Diagnostics;
 
 namespace Ordo.Architecture.Tests.Scripts;
 
-/// <summary>What a process left behind.</summary>
+/// <summary>The exit code and output of a script.</summary>
 internal sealed record ScriptResult(int ExitCode, string StandardOutput, string StandardError);
 
-/// <summary>
-/// A folder that stands for the repository, with a copy of one of its scripts; deleted with all it holds at the end.
-/// </summary>
+/// <summary>A temporary directory that acts as the repository and contains a copy of one script.</summary>
 internal sealed class ScriptSandbox : IDisposable
 {
     /// <summary>
-    /// What the tests that start processes belong to, so that they run one after another: a child that another test is
-    /// just starting holds a program open that this one has just written, and "text file busy" is the answer to who
-    /// starts it.
+    /// The collection that makes tests which start processes run serially. Otherwise, a child forked by one test can
+    /// inherit the handle of an executable that another test is writing. Running that executable then fails with "text
+    /// file busy".
     /// </summary>
     public const string SerialProcessTestCollectionName = "processes";
 
@@ -22,36 +20,35 @@ internal sealed class ScriptSandbox : IDisposable
     public ScriptSandbox(string script)
     {
         _scriptPath = script;
-        // A space in the path, because users have them.
+        // The path contains a space to test the script's quoting.
         RootDirectory = Path.Combine(Directory.CreateTempSubdirectory("ordo-script-").FullName, "a clone");
         Directory.CreateDirectory(Path.GetDirectoryName(GetFullPath(script))!);
         File.Copy(Repository.GetFullPath(script), GetFullPath(script));
     }
 
-    /// <summary>The folder that stands for the root of the repository.</summary>
+    /// <summary>The directory that acts as the repository root.</summary>
     public string RootDirectory { get; }
 
-    /// <summary>Variables of the environment that the script gets besides the caller's.</summary>
+    /// <summary>Additional environment variables for the script.</summary>
     public Dictionary<string, string> EnvironmentVariables { get; } = new() { ["LC_ALL"] = "C" };
 
-    /// <summary>The full path of what is named from the root.</summary>
+    /// <summary>Resolves a path relative to the sandbox root.</summary>
     public string GetFullPath(string relative) => Path.Combine(RootDirectory, relative);
 
-    /// <summary>Writes a file, its folders included.</summary>
+    /// <summary>Writes a file and creates its parent directories.</summary>
     public void WriteFile(string relative, string text)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(GetFullPath(relative))!);
         File.WriteAllText(GetFullPath(relative), text);
     }
 
-    /// <summary>Writes a bash script that can be started.</summary>
+    /// <summary>Writes an executable Bash script.</summary>
     public void WriteBashScript(string relative, string body)
     {
         WriteFile(relative, "#!/usr/bin/env bash\n" + body.ReplaceLineEndings("\n") + "\n");
         MakeExecutable(GetFullPath(relative));
     }
 
-    /// <summary>Lets the file be started.</summary>
     public static void MakeExecutable(string path)
     {
         if (!OperatingSystem.IsWindows())
@@ -83,13 +80,11 @@ internal sealed class ScriptSandbox : IDisposable
         return Process.Start(startInfo)!;
     }
 
-    /// <summary>Runs the script to its end with nothing on its standard input.</summary>
+    /// <summary>Runs the script with empty standard input and waits for it to exit.</summary>
     public Task<ScriptResult> RunScriptAsync(params string[] arguments) =>
         CloseInputAndWaitForResultAsync(StartScript(arguments));
 
-    /// <summary>
-    /// Closes the standard input of a process that was started, waits for its end and takes what it printed.
-    /// </summary>
+    /// <summary>Closes the standard input of a process, waits for it to exit, and returns its result.</summary>
     public static async Task<ScriptResult> CloseInputAndWaitForResultAsync(Process process)
     {
         using (process)

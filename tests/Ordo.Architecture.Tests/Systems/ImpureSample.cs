@@ -1,6 +1,6 @@
 namespace Ordo.Architecture.Tests.Systems.Impure.Core;
 
-/// <summary>What a machine must not be, for the test of the rules.</summary>
+/// <summary>Deliberately violates the purity rules, so that tests can check that violations are detected.</summary>
 internal sealed class ImpureSample
 {
     private readonly List<Func<int, long>> _clockReadingLambdas = [];

@@ -8,7 +8,7 @@ using Ordo.Architecture.Tests.Scripts;
 namespace Ordo.Architecture.Tests.Systems;
 
 /// <summary>
-/// A system is whole in its own folders: it shows the executable one class, and nobody else knows of it.
+/// Checks that each reference system is self-contained and exposes only its command class to the CLI.
 /// </summary>
 [Collection(ScriptSandbox.SerialProcessTestCollectionName)]
 public sealed class ReferenceSystemIsolationTests
@@ -83,7 +83,7 @@ public sealed class ReferenceSystemIsolationTests
                 .GetField("Name")!
                 .GetRawConstantValue()!;
 
-    /// <summary>What the build of the executable wrote, as (Name, Create).</summary>
+    /// <summary>Returns the list of system commands that the CLI's build generates.</summary>
     private static IEnumerable<(string Name, Delegate Create)> GetSystemCommandsRegisteredInCli()
     {
         var field = ProjectAssembly

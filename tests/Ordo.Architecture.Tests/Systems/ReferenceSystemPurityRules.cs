@@ -4,15 +4,15 @@ using Ordo.Architecture.Tests.Purity;
 namespace Ordo.Architecture.Tests.Systems;
 
 /// <summary>
-/// A system is one project, and its folder <c>Core</c> is what the simulator runs: that part is held to the rules of
-/// a pure project, and knows nothing of the rest of its system.
+/// The rules for the <c>Core</c> folder of a reference system, which the simulator runs. That code must be pure and
+/// must not reference the rest of its project.
 /// </summary>
 internal static class ReferenceSystemPurityRules
 {
     private static readonly string[] PureNamespaces = ["Ordo.Primitives", "Ordo.Raft", "Ordo.Systems.Core"];
 
     /// <summary>
-    /// What the types of the namespace <paramref name="coreNamespace"/>, and those below it, take that they must not.
+    /// Returns the forbidden references in <paramref name="coreNamespace"/> and its child namespaces.
     /// </summary>
     public static IEnumerable<string> FindViolations(Assembly assembly, string coreNamespace)
     {
@@ -27,7 +27,7 @@ internal static class ReferenceSystemPurityRules
             .Concat(forbiddenTypes.Select(type => type.FullName!))
             .Distinct();
 
-        // What the compiler writes for itself has no namespace.
+        // Compiler-generated helper types have no namespace.
         bool IsOrdoType(Type type) =>
             type.Namespace is not null
             && (type.Assembly == assembly || type.Namespace.StartsWith("Ordo.", StringComparison.Ordinal));

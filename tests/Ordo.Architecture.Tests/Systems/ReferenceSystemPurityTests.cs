@@ -5,8 +5,7 @@ using Ordo.Architecture.Tests.Layout;
 namespace Ordo.Architecture.Tests.Systems;
 
 /// <summary>
-/// What stands in the folder <c>Core</c> of a system is pure: only so does a simulator's seed tell what the product
-/// does.
+/// Checks that the <c>Core</c> folder of each system is pure, so that a simulation is reproducible from its seed.
 /// </summary>
 public sealed partial class ReferenceSystemPurityTests
 {

@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Bench;
 
-/// <summary>Three members, the last of which leads, that answer at once.</summary>
+/// <summary>Simulates three members that respond immediately. By default, the last one is the leader.</summary>
 internal sealed class FakeBenchmarkWorkload : IBenchmarkWorkload
 {
     private static readonly TimeSpan SlowRequestDelay = TimeSpan.FromMilliseconds(1);
@@ -21,8 +21,8 @@ internal sealed class FakeBenchmarkWorkload : IBenchmarkWorkload
     public long FailAtId { get; init; }
 
     /// <summary>
-    /// How many requests are answered at once. Those behind them take a moment each, so that none of a test's recorders
-    /// is full before a busy machine ends the run.
+    /// The number of requests that complete immediately. Later requests are delayed, so that a test on a busy machine
+    /// does not fill its recorder before it ends the run.
     /// </summary>
     public int RequestCountBeforeSlowdown { get; set; } = 1_000;
 
@@ -42,7 +42,9 @@ internal sealed class FakeBenchmarkWorkload : IBenchmarkWorkload
         }
     }
 
-    /// <summary>Who leads, each time somebody asks; then the last member.</summary>
+    /// <summary>
+    /// The results of successive leader lookups. When the queue is empty, the last member is the leader.
+    /// </summary>
     public Queue<int> ScriptedLeaderIndexes { get; init; } = new();
 
     public Task<int> FindLeaderIndexAsync(CancellationToken stop) =>
@@ -50,7 +52,7 @@ internal sealed class FakeBenchmarkWorkload : IBenchmarkWorkload
 
     public void RestartIdNumberingForNewRun() => _lastId = 0;
 
-    /// <summary>Completes when so many more requests than now were answered.</summary>
+    /// <summary>Waits until the given number of additional requests have completed.</summary>
     public Task WaitForResponsesAsync(int additionalCount)
     {
         lock (_lock)

@@ -2,7 +2,7 @@ using Ordo.Cli.Bench;
 
 namespace Ordo.Cli.Tests.Bench;
 
-/// <summary>The benchmark finds each id that is lost or doubled, in whatever order ids come.</summary>
+/// <summary>The benchmark detects missing and duplicate IDs, regardless of their arrival order.</summary>
 public sealed class IdAndLatencyRecorderTests
 {
     [Theory]

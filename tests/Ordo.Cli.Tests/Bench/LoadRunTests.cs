@@ -3,7 +3,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Bench;
 
-/// <summary>A run against a cluster that is none.</summary>
+/// <summary>Tests benchmark runs against a fake cluster.</summary>
 public sealed class LoadRunTests
 {
     private const int RequestsPerPhase = 20;
@@ -55,7 +55,8 @@ public sealed class LoadRunTests
         );
         Assert.Equal("no more", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.Equal(0, workload.InFlightRequestCount);
-        Assert.InRange(workload.RequestedMemberIndexes.Count, 10, capacity - 1); // The others did not go on until the recorder was full.
+        // The other callers stopped before the recorder was full.
+        Assert.InRange(workload.RequestedMemberIndexes.Count, 10, capacity - 1);
     }
 
     [Fact]
@@ -72,8 +73,8 @@ public sealed class LoadRunTests
             timers,
             TestContext.Current.CancellationToken
         );
-        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // The warm-up.
-        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // The planned measurement, without a single answer.
+        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // Ends the warm-up.
+        (await timers.WaitForNextCreatedTimerAsync()).Fire(); // Ends the measurement before any response arrives.
         var extensionTimer = await timers.WaitForNextCreatedTimerAsync();
 
         var responsesReceived = workload.WaitForResponsesAsync(RequestsPerPhase);
@@ -138,7 +139,7 @@ public sealed class LoadRunTests
         await workload.WaitForResponsesAsync(RequestsPerPhase);
         warmUpTimer.Fire();
         await timers.WaitForNextCreatedTimerAsync();
-        workload.RequestCountBeforeSlowdown = int.MaxValue; // It is measured now.
+        workload.RequestCountBeforeSlowdown = int.MaxValue; // The measurement has started.
         var result = await running;
         Assert.InRange(result.TotalRequestCount, capacity, capacity + 3);
         Assert.Null(result.IdViolation);
@@ -168,7 +169,8 @@ public sealed class LoadRunTests
     private static LoadPlan CreatePlan(int callers, string target) => new(callers, target, OneHour, OneHour);
 
     /// <summary>
-    /// Runs a plan: both its times pass once some requests were answered, and so many members were asked.
+    /// Runs the warm-up and the measurement. Each phase ends after enough requests have completed and the given number
+    /// of members have received one.
     /// </summary>
     private static async Task<LoadResult> RunLoadThroughBothPhasesAsync(
         FakeBenchmarkWorkload workload,

@@ -4,7 +4,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Bench;
 
-/// <summary>What the benchmark reads out of the answers of members.</summary>
+/// <summary>Tests how the benchmark interprets responses from members.</summary>
 public sealed class OrdoWorkloadTests
 {
     [Theory]

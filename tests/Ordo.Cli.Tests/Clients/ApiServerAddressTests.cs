@@ -2,7 +2,7 @@ using Ordo.Cli.Clients;
 
 namespace Ordo.Cli.Tests.Clients;
 
-/// <summary>How <c>--server</c> is read.</summary>
+/// <summary>Tests the parsing of <c>--server</c>.</summary>
 public sealed class ApiServerAddressTests
 {
     [Theory]

@@ -3,7 +3,7 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Clients;
 
-/// <summary>How ids are printed.</summary>
+/// <summary>Tests the text and JSON output of issued IDs.</summary>
 public sealed class IssuedIdsTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Commands;
 
-/// <summary>Which member's view <c>ordo cluster status</c> shows.</summary>
+/// <summary>Tests which member's response <c>ordo cluster status</c> shows.</summary>
 public sealed class ClusterCommandTests
 {
     private static readonly ClusterInfo NoLeader = CreateStatus(leader: null, term: 0, "unreachable");
@@ -48,7 +48,7 @@ public sealed class ClusterCommandTests
     private static Task<ClusterInfo> FetchAsync(params Func<Task<ClusterInfo>>[] members) =>
         ClusterCommand.FetchMostCompleteStatusAsync(members, TimeSpan.FromMinutes(1));
 
-    /// <summary>A member that gives these answers in turn. Asking it once more fails the test.</summary>
+    /// <summary>Creates a member that returns the given responses in order and throws on any further call.</summary>
     private static Func<Task<ClusterInfo>> Member(params ClusterInfo[] answers)
     {
         var remaining = new Queue<ClusterInfo>(answers);

@@ -5,7 +5,7 @@ using Ordo.CommandLine;
 
 namespace Ordo.Cli.Tests.Demo;
 
-/// <summary>The callers of the demo, and what is kept of them.</summary>
+/// <summary>Tests the demo's callers and their statistics.</summary>
 public sealed class DemoCallersTests : IDisposable
 {
     private const int RecorderCapacity = 1000;
@@ -27,7 +27,7 @@ public sealed class DemoCallersTests : IDisposable
         ]);
         Assert.Equal("none", (await Assert.ThrowsAsync<CommandException>(() => running)).Message);
         Assert.True(_stopCallersTokenSource.IsCancellationRequested);
-        Assert.False(_statistics.IsRecorderFull); // It is not what ended them.
+        Assert.False(_statistics.IsRecorderFull); // The failure stopped the callers, not a full recorder.
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class DemoCallersTests : IDisposable
         _statistics.RecordId(caller: 0, id: 1, Stopwatch.GetTimestamp() - minute);
         Assert.True(_statistics.GetLongestCallerWait() >= TimeSpan.FromMinutes(1));
         var stall = _statistics.GetLongestGapBetweenIds();
-        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall); // The present one is included.
+        Assert.True(_statistics.GetLongestGapBetweenIds() >= stall); // The current stall is included.
         _statistics.RecordId(caller: 1, id: 2, Stopwatch.GetTimestamp());
         Assert.True(_statistics.GetLongestGapBetweenIds() >= stall);
         _statistics.ResetWaitTimes();

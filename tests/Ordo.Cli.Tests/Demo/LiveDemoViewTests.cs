@@ -5,7 +5,6 @@ using Spectre.Console;
 
 namespace Ordo.Cli.Tests.Demo;
 
-/// <summary>What the demo draws.</summary>
 public sealed class LiveDemoViewTests
 {
     private static readonly DemoMember[] Members =

@@ -4,7 +4,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Tests.Local;
 
-/// <summary>When <c>ordo up</c> tells that the cluster can be used.</summary>
+/// <summary>Tests when <c>ordo up</c> reports that the cluster is ready.</summary>
 public sealed class ClusterStartupMonitorTests
 {
     private static readonly IReadOnlyList<ClusterFileMember> Members = ClusterFile.Create(3).Members;
@@ -49,7 +49,7 @@ public sealed class ClusterStartupMonitorTests
         Assert.True(harness.HasNoReports);
     }
 
-    /// <summary>Members that become ready on request.</summary>
+    /// <summary>Lets a test mark members as ready, and records the reported events.</summary>
     private sealed class StartupMonitorHarness : IClusterEventReporter
     {
         private readonly Dictionary<int, TaskCompletionSource> _readySignalsByMemberId = Members.ToDictionary(

@@ -8,7 +8,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Cli.Tests.Local;
 
-/// <summary>What the first start of a cluster leaves behind, and what the next one makes of it.</summary>
+/// <summary>Tests how the directory of a local cluster is created and reused.</summary>
 public sealed class LocalClusterDirectoryTests : IDisposable
 {
     private readonly string _temporaryRootPath = Directory.CreateTempSubdirectory("ordo-folder-").FullName;

@@ -6,7 +6,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Cli.Tests.Local;
 
-/// <summary>What <c>ordo up</c> does when members end, with members that end on request.</summary>
+/// <summary>Tests how <c>ordo up</c> handles members that exit.</summary>
 public sealed class LocalClusterTests
 {
     private static readonly IReadOnlyList<ClusterFileMember> Members = ClusterFile.Create(3).Members;
@@ -73,9 +73,7 @@ public sealed class LocalClusterTests
         Assert.Equal(["start", "stop", "dispose"], harness.GetLifecycleCalls(2));
     }
 
-    /// <summary>
-    /// Three members that do nothing until they are told to end, and a report that can be waited for.
-    /// </summary>
+    /// <summary>Runs three fake members that exit on request, and records the reported events.</summary>
     private sealed class LocalClusterHarness : IClusterEventReporter
     {
         private readonly ConcurrentDictionary<int, FakeRunningMember> _runningMembers = new();
@@ -83,10 +81,10 @@ public sealed class LocalClusterTests
         private readonly ConcurrentQueue<(int Member, string Operation)> _lifecycleCalls = new();
         private int _lastProcessId;
 
-        /// <summary>The member that cannot be started; 0 for none.</summary>
+        /// <summary>The ID of the member that fails to start, or 0 if all members start.</summary>
         public int MemberIdThatFailsToStart { get; init; }
 
-        /// <summary>What was done to a member, in order.</summary>
+        /// <summary>Returns the start, stop and dispose calls for a member, in order.</summary>
         public IEnumerable<string> GetLifecycleCalls(int member) =>
             _lifecycleCalls.Where(call => call.Member == member).Select(call => call.Operation);
 
@@ -102,7 +100,6 @@ public sealed class LocalClusterTests
 
         public void ExitMember(int member, string reason) => _runningMembers[member].Exit(reason);
 
-        /// <summary>What it tells next, as soon as it does.</summary>
         public async Task<string> ReadNextReportedEventAsync() =>
             await _reportedEventMessages.Reader.ReadAsync(TestContext.Current.CancellationToken);
 

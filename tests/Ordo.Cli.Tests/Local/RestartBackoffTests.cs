@@ -2,7 +2,7 @@ using Ordo.Cli.Local;
 
 namespace Ordo.Cli.Tests.Local;
 
-/// <summary>When a member that ended is started again.</summary>
+/// <summary>Tests the delay before an exited member is restarted.</summary>
 public sealed class RestartBackoffTests
 {
     private static readonly TimeSpan ShortUptime = RestartBackoff.MinHealthyUptime / 2;

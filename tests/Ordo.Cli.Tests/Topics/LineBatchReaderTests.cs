@@ -44,7 +44,7 @@ public sealed class LineBatchReaderTests
         return batches;
     }
 
-    /// <summary>A stream that gives each text by itself, as a pipe may.</summary>
+    /// <summary>A stream that returns one chunk per read, as a pipe can.</summary>
     private sealed class OneChunkPerReadStream(params string[] texts) : MemoryStream
     {
         private readonly Queue<byte[]> _chunks = new(texts.Select(Encoding.UTF8.GetBytes));

@@ -8,7 +8,7 @@ using Ordo.Storage;
 
 namespace Ordo.Cli.Tests.Wal;
 
-/// <summary>What <c>ordo wal</c> prints of a log.</summary>
+/// <summary>Tests the output of <c>ordo wal</c>.</summary>
 public sealed class WalPrinterTests
 {
     private static readonly StorageIdentity SampleStorageIdentity = new(

@@ -4,7 +4,7 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Watch;
 
-/// <summary>The end of a watch, when ids are under way that nobody may lose without a word.</summary>
+/// <summary>A watch that is stopped still accounts for the request in flight.</summary>
 public sealed class IdRequestLoopTests : IDisposable
 {
     private readonly ManualTimeProvider _timeProvider = new();
@@ -57,7 +57,7 @@ public sealed class IdRequestLoopTests : IDisposable
         _stopWatchLoopTokenSource.Dispose();
     }
 
-    /// <summary>A watch that has printed 7 and was stopped while it waited for the next id.</summary>
+    /// <summary>Starts a watch that receives ID 7, and cancels it while it waits for the next ID.</summary>
     private async Task<Task> StartAndCancelWatchAsync(IdRequestStatistics statistics)
     {
         var requestCount = 0;

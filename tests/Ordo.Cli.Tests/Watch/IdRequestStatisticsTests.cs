@@ -4,7 +4,7 @@ using Ordo.Client;
 
 namespace Ordo.Cli.Tests.Watch;
 
-/// <summary>What a watch counts, and what it says about that.</summary>
+/// <summary>Tests how a watch collects and formats its statistics.</summary>
 public sealed class IdRequestStatisticsTests
 {
     private readonly FakeTimeProvider _clock = new();

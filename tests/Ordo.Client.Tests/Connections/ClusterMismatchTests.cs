@@ -2,7 +2,7 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Connections;
 
-/// <summary>Ids of two clusters are never mixed.</summary>
+/// <summary>A client never returns IDs from two different clusters.</summary>
 public sealed class ClusterMismatchTests
 {
     [Fact]
@@ -58,7 +58,7 @@ public sealed class ClusterMismatchTests
         );
         if (failure is OrdoOutcomeUnknownException)
         {
-            // The request left before the end of the connection was seen. The next one cannot.
+            // The client sent the request before it noticed the closed connection. The next request reconnects.
             failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
                 await client.GetSequence("orders").NextAsync()
             );
@@ -114,7 +114,8 @@ public sealed class ClusterMismatchTests
         await member.StopAsync();
         await using var foreignMember = await FakeMember.StartAsync(otherCluster, port: member.Port);
         var exception = await Assert.ThrowsAsync<OrdoOutcomeUnknownException>(() => call);
-        Assert.StartsWith("No member of the cluster is left", exception.Message, StringComparison.Ordinal); // It did not wait for its time to be over.
+        // The message shows that the call failed before its timeout.
+        Assert.StartsWith("No member of the cluster is left", exception.Message, StringComparison.Ordinal);
         Assert.Equal((1, 0), (cluster.GetIssuedIdCount("orders"), otherCluster.GetIssuedIdCount("orders")));
     }
 
@@ -141,8 +142,8 @@ public sealed class ClusterMismatchTests
             TimeProvider.System,
             new AlwaysPickFirstMemberRandom()
         );
-        await using var client = new OrdoClient(settings);
-        Assert.Equal(1, await client.GetSequence("orders").NextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30))); // The time for a connection is a minute.
+        await using var client = new OrdoClient(settings with { ConnectTimeout = ClientHarness.LongTimeout });
+        Assert.Equal(1, await client.GetSequence("orders").NextAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
     private static OrdoClientOptions CreateOptionsWithClusterId(Guid clusterId, params ReadOnlySpan<FakeMember> members)
@@ -152,7 +153,7 @@ public sealed class ClusterMismatchTests
         return options;
     }
 
-    /// <summary>Chance that stays with the first member of those that are free.</summary>
+    /// <summary>Makes the member selector always choose the first available member.</summary>
     private sealed class AlwaysPickFirstMemberRandom : Random
     {
         public override int Next(int maxValue) => 1;

@@ -5,7 +5,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Connections;
 
-/// <summary>When a connection is left, and when not.</summary>
+/// <summary>Tests when the client keeps a connection and when it fails over.</summary>
 public sealed class MemberConnectionTests
 {
     [Fact]
@@ -158,7 +158,8 @@ public sealed class MemberConnectionTests
 
         var call = harness.Client.GetSequence("orders").NextAsync().AsTask();
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
-        Assert.InRange(harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount), 0, 100); // Each waits half of 2 s at least in the end.
+        // The backoff for each member grows to between 1 and 2 seconds, which limits the number of connections.
+        Assert.InRange(harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount), 0, 100);
     }
 
     private static readonly Uri UnreachableAddress = new("http://127.0.0.1:1");

@@ -2,7 +2,7 @@ using Ordo.Client.Connections;
 
 namespace Ordo.Client.Tests.Connections;
 
-/// <summary>Which member a client tries next, and when.</summary>
+/// <summary>Tests member selection and reconnection delays.</summary>
 public sealed class MemberSelectorTests
 {
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(2);
@@ -69,7 +69,8 @@ public sealed class MemberSelectorTests
             .Select(seed =>
             {
                 var selector = CreateSelector(new Random(seed));
-                Assert.Equal(TimeSpan.Zero, selector.SelectNext(TimeSpan.Zero)!.Value.Delay); // At the start nobody waits.
+                // The first connection has no delay.
+                Assert.Equal(TimeSpan.Zero, selector.SelectNext(TimeSpan.Zero)!.Value.Delay);
                 selector.RecordDisconnect(selector.Addresses.First(), TimeSpan.FromSeconds(5));
                 var (address, delay) = selector.SelectNext(TimeSpan.FromSeconds(5))!.Value;
                 Assert.NotEqual(selector.Addresses.First(), address);

@@ -2,7 +2,7 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Connections;
 
-/// <summary>Whatever goes wrong, nothing is left behind.</summary>
+/// <summary>Failures do not leak connections, streams, sessions or memory.</summary>
 public sealed class ResourceLeakTests
 {
     [Fact]
@@ -14,14 +14,16 @@ public sealed class ResourceLeakTests
         var growthBytes = long.MaxValue;
         for (var attempt = 0; attempt < 5 && growthBytes >= 1_000_000; attempt++)
         {
-            var before = CollectGarbageAndMeasureHeap(); // Other tests of the process use memory, too, but not always more and more.
+            // Concurrent tests also allocate memory, but only a leak grows the heap in every attempt.
+            var before = CollectGarbageAndMeasureHeap();
             await RunCallsWithInjectedFailuresAsync(harness, orders, rounds: 50);
             growthBytes = CollectGarbageAndMeasureHeap() - before;
         }
 
         await Wait.UntilTrueAsync(() => harness.FakeMembers.Sum(member => member.OpenStreamCount) == 1);
         Assert.Equal(1, harness.Cluster.OpenSessionCount);
-        Assert.True(growthBytes < 1_000_000, $"{growthBytes} bytes more than before."); // 1000 calls of which each leaves a kilobyte behind are more.
+        // Each attempt makes 1,000 calls, so a leak of 1 KB per call reaches this limit.
+        Assert.True(growthBytes < 1_000_000, $"The heap grew by {growthBytes} bytes.");
     }
 
     [Fact]

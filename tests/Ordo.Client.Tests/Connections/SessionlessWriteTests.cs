@@ -4,7 +4,7 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Connections;
 
-/// <summary>Which writes a client without sessions sends again, and what it reports about their outcome.</summary>
+/// <summary>Tests which writes a client without sessions retries, and which outcomes it reports.</summary>
 public sealed class SessionlessWriteTests
 {
     private static readonly RpcException Unavailable = FakeCluster.CreateRpcException(

@@ -3,8 +3,8 @@ using Ordo.Client.Tests.Fakes;
 namespace Ordo.Client.Tests.Connections;
 
 /// <summary>
-/// Members that cannot be spoken to in TLS are no fault that passes: a caller hears of it at once, and the next one
-/// tries again.
+/// TLS failures are not transient. If TLS fails with every member, the call fails immediately, and the next call tries
+/// to connect again.
 /// </summary>
 public sealed class UntrustedMemberTests
 {
@@ -52,7 +52,9 @@ public sealed class UntrustedMemberTests
         }
     }
 
-    /// <summary>The members speak cleartext, which is no TLS that anybody trusts.</summary>
+    /// <summary>
+    /// Creates options with HTTPS endpoints. The members use cleartext, so every TLS handshake fails.
+    /// </summary>
     private static OrdoClientOptions CreateOptionsWithHttpsEndpoints(params ReadOnlySpan<FakeMember> members)
     {
         var options = ClientHarness.CreateClientOptions();

@@ -1,8 +1,8 @@
 namespace Ordo.Client.Tests.Fakes;
 
 /// <summary>
-/// Time that runs faster than it does, so that time-outs and pauses come soon. No test depends on how fast: what is to
-/// happen in time has an hour of it.
+/// A clock that runs faster than real time, which shortens timeouts and backoff delays. Calls that must not time out
+/// use <see cref="ClientHarness.LongTimeout"/>.
 /// </summary>
 internal sealed class AcceleratedClock : TimeProvider
 {
@@ -16,7 +16,7 @@ internal sealed class AcceleratedClock : TimeProvider
 
     public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + GetElapsedTime(0);
 
-    /// <summary>Lets a span pass at once for whoever looks at the clock; timers run down as before.</summary>
+    /// <summary>Advances the current time without affecting timers.</summary>
     public void Advance(TimeSpan span) =>
         Interlocked.Add(ref _manuallyAdvancedTicks, (long)(span.TotalSeconds * TimestampFrequency));
 

@@ -1,6 +1,6 @@
 namespace Ordo.Client.Tests.Fakes;
 
-/// <summary>A cluster of fake members and a client of it, with a clock that runs fast and chance from a seed.</summary>
+/// <summary>Runs fake members and a client with an accelerated clock and seeded random numbers.</summary>
 internal sealed class ClientHarness : IAsyncDisposable
 {
     private ClientHarness(FakeCluster cluster, IReadOnlyList<FakeMember> members, OrdoClientOptions options)
@@ -18,19 +18,18 @@ internal sealed class ClientHarness : IAsyncDisposable
 
     public OrdoClient Client { get; }
 
-    /// <summary>
-    /// Long enough that only a call that is never answered gets there: half a minute of real time on any machine.
-    /// </summary>
+    /// <summary>A timeout that expires only if a call gets no response. It lasts 30 seconds of real time.</summary>
     public static readonly TimeSpan LongTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>
-    /// A time-out that is to pass: two seconds of real time, so that what is to happen before it does.
+    /// A timeout that a test expects to expire. It lasts 2 seconds of real time, which leaves time for the steps that
+    /// must happen first.
     /// </summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(40);
 
     /// <summary>
-    /// A stall that is to be noticed soon, for tests in which members leave requests without an answer. Elsewhere a
-    /// slow machine is no reason to go on with another member.
+    /// The stall timeout for tests in which members do not respond. Other tests use <see cref="LongTimeout"/>, so that
+    /// a slow machine does not cause a failover.
     /// </summary>
     public static readonly TimeSpan ShortStallTimeout = TimeSpan.FromSeconds(5);
 
@@ -53,7 +52,7 @@ internal sealed class ClientHarness : IAsyncDisposable
         return new ClientHarness(cluster, started, options);
     }
 
-    /// <summary>Options with which nothing happens because a machine is slow.</summary>
+    /// <summary>Creates options whose default timeouts do not expire on a slow machine.</summary>
     public static OrdoClientOptions CreateClientOptions(
         TimeSpan? timeout = null,
         params ReadOnlySpan<FakeMember> members

@@ -6,8 +6,8 @@ using Ordo.Protocol.V1;
 namespace Ordo.Client.Tests.Fakes;
 
 /// <summary>
-/// What a cluster does, in a few lines: sequences, and sessions that do each number once. The members of a test share
-/// it, so that the ids it gave are the truth that a client is held against.
+/// A minimal model of a cluster, with sequences and sessions that deduplicate requests. The fake members share one
+/// instance, and tests compare a client's results with the IDs that it has issued.
 /// </summary>
 internal sealed class FakeCluster
 {
@@ -18,12 +18,11 @@ internal sealed class FakeCluster
 
     public Guid ClusterId { get; } = Guid.NewGuid();
 
-    /// <summary>Whether it was formed: before that it has no id.</summary>
+    /// <summary>Whether the cluster has been bootstrapped. Until then, its members report no cluster ID.</summary>
     public bool IsBootstrapped { get; set; } = true;
 
     public ConcurrentBag<FakeMember> Members { get; } = [];
 
-    /// <summary>How many sessions are open.</summary>
     public int OpenSessionCount
     {
         get
@@ -60,7 +59,6 @@ internal sealed class FakeCluster
         }
     }
 
-    /// <summary>How many ids of a sequence were given.</summary>
     public long GetIssuedIdCount(string name)
     {
         lock (_lock)
@@ -71,7 +69,7 @@ internal sealed class FakeCluster
         }
     }
 
-    /// <summary>Does one item of a session, once.</summary>
+    /// <summary>Applies a request for IDs, or returns the stored reply if the request is a retry.</summary>
     public NextItemReply ApplyNextIdRequest(ulong session, ulong lowestPending, NextItem item)
     {
         lock (_lock)
@@ -83,7 +81,7 @@ internal sealed class FakeCluster
 
             Assert.True(
                 item.Number >= lowestPending && item.Number - lowestPending < 1024,
-                $"The number {item.Number} is outside the window from {lowestPending} on."
+                $"Request number {item.Number} is outside the window that starts at {lowestPending}."
             );
             if (responses.TryGetValue(item.Number, out var storedResponse))
             {
@@ -116,7 +114,7 @@ internal sealed class FakeCluster
         }
     }
 
-    /// <summary>Does a write of a session, once.</summary>
+    /// <summary>Applies a write, and asserts that its session has not used the request number before.</summary>
     public T ApplyWriteOnceInSession<T>(SessionRequest request, Func<T> write)
     {
         lock (_lock)
@@ -126,7 +124,7 @@ internal sealed class FakeCluster
                 throw CreateRpcException(StatusCode.FailedPrecondition, "session-not-found");
             }
 
-            Assert.True(responses.TryAdd(request.Number, new NextItemReply()), "A write was done twice.");
+            Assert.True(responses.TryAdd(request.Number, new NextItemReply()), "A write was applied twice.");
             return write();
         }
     }

@@ -11,29 +11,29 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Fakes;
 
-/// <summary>What a member does with one item.</summary>
+/// <summary>Specifies how a fake member handles a request on a stream.</summary>
 internal enum NextIdRequestHandling
 {
-    /// <summary>Does it and answers.</summary>
+    /// <summary>Applies the request and replies.</summary>
     Apply,
 
-    /// <summary>Does it and says nothing.</summary>
+    /// <summary>Applies the request but does not reply.</summary>
     ApplyWithoutReply,
 
-    /// <summary>Neither does it nor says anything.</summary>
+    /// <summary>Ignores the request.</summary>
     Drop,
 
-    /// <summary>Refuses it as not done.</summary>
+    /// <summary>Replies with "unavailable" without applying the request.</summary>
     ReplyUnavailable,
 
-    /// <summary>Does it, and says that it does not know.</summary>
+    /// <summary>Applies the request and replies with "outcome-unknown".</summary>
     ApplyAndReplyOutcomeUnknown,
 
-    /// <summary>Does it, and cuts the connection before the answer.</summary>
+    /// <summary>Applies the request and aborts the call before replying.</summary>
     ApplyAndDisconnect,
 }
 
-/// <summary>A member on a port of its own that treats items as a test says.</summary>
+/// <summary>A gRPC server that acts as a member. The test controls how it handles each request.</summary>
 internal sealed class FakeMember : IAsyncDisposable
 {
     private readonly FakeCluster _cluster;
@@ -56,46 +56,41 @@ internal sealed class FakeMember : IAsyncDisposable
 
     public string Address => $"127.0.0.1:{Port}";
 
-    /// <summary>What becomes of an item.</summary>
+    /// <summary>Selects how each stream request is handled.</summary>
     public Func<NextItem, NextIdRequestHandling> NextIdHandlingSelector { get; set; } =
         _ => NextIdRequestHandling.Apply;
 
-    /// <summary>Fails calls with one answer; null does them.</summary>
+    /// <summary>Returns the error for a unary call by method name, or null to execute the call.</summary>
     public Func<string, RpcException?> UnaryCallErrorSelector { get; set; } = _ => null;
 
     /// <summary>
-    /// Answers an item in the test's own words, after it was treated; null for those of the treatment.
+    /// Returns a replacement reply after a stream request has been handled, or null to keep the normal reply.
     /// </summary>
     public Func<NextItem, NextItemReply?> NextIdReplyOverride { get; set; } = _ => null;
 
-    /// <summary>Lets calls wait, except for streams.</summary>
+    /// <summary>Delays a unary call until the returned task completes.</summary>
     public Func<string, Task> BeforeUnaryCallHook { get; set; } = _ => Task.CompletedTask;
 
     /// <summary>Delays the first message of a backup.</summary>
     public Func<Task> BeforeBackupHook { get; set; } = () => Task.CompletedTask;
 
-    /// <summary>Told of each call that came, except for streams.</summary>
+    /// <summary>Called with the method name when a unary call arrives.</summary>
     public Action<string> OnUnaryCallReceived { get; set; } = _ => { };
 
-    /// <summary>Told of each item that came.</summary>
+    /// <summary>Called for each stream request after it has been handled and before the reply is sent.</summary>
     public Action<NextItem> OnNextIdRequestReceived { get; set; } = _ => { };
 
-    /// <summary>The items of each frame that came.</summary>
     public List<int> RequestCountsPerReceivedFrame { get; } = [];
 
-    /// <summary>Whether it tells of the other members.</summary>
+    /// <summary>Whether the reply to Describe lists the other members.</summary>
     public bool AdvertisesPeers { get; set; } = true;
 
-    /// <summary>Connections that were made to it.</summary>
     public int TotalAcceptedConnectionCount => Volatile.Read(ref _totalAcceptedConnectionCount);
 
-    /// <summary>Connections that are open.</summary>
     public int OpenConnectionCount => _openConnections.Count;
 
-    /// <summary>Streams that are open.</summary>
     public int OpenStreamCount => Volatile.Read(ref _openStreamCount);
 
-    /// <summary>Calls that are under way, except for streams.</summary>
     public int ActiveUnaryCallCount => Volatile.Read(ref _activeUnaryCallCount);
 
     public static Task<FakeMember> StartAsync(FakeCluster cluster, int id = 1, int? port = null) =>
@@ -114,7 +109,7 @@ internal sealed class FakeMember : IAsyncDisposable
             }
         });
 
-    /// <summary>Listens, for the first time or again.</summary>
+    /// <summary>Starts or restarts the server on <see cref="Port"/>.</summary>
     public async Task StartGrpcServerAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
@@ -152,7 +147,7 @@ internal sealed class FakeMember : IAsyncDisposable
         _app = app;
     }
 
-    /// <summary>Is gone: connections break, and nobody listens.</summary>
+    /// <summary>Stops the server immediately and aborts its connections.</summary>
     public async Task StopAsync()
     {
         if (Interlocked.Exchange(ref _app, null) is { } app)
@@ -164,7 +159,7 @@ internal sealed class FakeMember : IAsyncDisposable
         }
     }
 
-    /// <summary>Breaks all connections, and goes on listening.</summary>
+    /// <summary>Aborts all connections but keeps listening.</summary>
     public void AbortConnections()
     {
         foreach (var connection in _openConnections.Values)

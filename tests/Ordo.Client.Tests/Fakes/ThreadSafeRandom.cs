@@ -1,14 +1,14 @@
 namespace Ordo.Client.Tests.Fakes;
 
 /// <summary>
-/// Chance from a seed for all threads of a client. It shows a test in whose context it is asked, and can be told to
-/// fail.
+/// A seeded random number generator that all threads of a client can share. Tests use its callback to observe the
+/// client's execution context or to inject an exception.
 /// </summary>
 internal sealed class ThreadSafeRandom(int seed) : Random(seed)
 {
     private readonly Lock _lock = new();
 
-    /// <summary>Runs with each draw of a pause, on the thread that draws.</summary>
+    /// <summary>Called on the client's thread whenever the client chooses a backoff delay.</summary>
     public Action OnNextDouble { get; set; } = () => { };
 
     public override int Next(int maxValue)

@@ -1,15 +1,15 @@
 namespace Ordo.Client.Tests.Fakes;
 
-/// <summary>Waits for what another thread does by itself and soon.</summary>
+/// <summary>Waits for the effects of background work.</summary>
 internal static class Wait
 {
-    /// <summary>How often it is looked at: seldom enough to leave the processor to whoever is waited for.</summary>
+    /// <summary>The delay between checks, which leaves CPU time for the background work.</summary>
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>How long what should take a moment may take: far above what a loaded machine needs.</summary>
+    /// <summary>A timeout that is far longer than even a busy machine needs.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Waits until it is so, half a minute at most.</summary>
+    /// <summary>Waits until the condition is true, and throws after <see cref="DefaultTimeout"/>.</summary>
     public static async Task UntilTrueAsync(Func<bool> condition)
     {
         using var timeout = new CancellationTokenSource(DefaultTimeout);

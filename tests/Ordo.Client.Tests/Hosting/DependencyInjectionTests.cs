@@ -9,7 +9,7 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Hosting;
 
-/// <summary>The client as a service of a host.</summary>
+/// <summary>Tests the client's integration with the .NET Generic Host.</summary>
 public sealed class DependencyInjectionTests
 {
     [Fact]
@@ -100,11 +100,12 @@ public sealed class DependencyInjectionTests
             .Services.GetRequiredService<HealthCheckService>()
             .CheckHealthAsync(TestContext.Current.CancellationToken);
         Assert.Equal(HealthStatus.Unhealthy, unhealthy.Status);
+        // The description shows that the check failed before its timeout.
         Assert.StartsWith(
             "No member is available. Last error: ",
             unhealthy.Entries["ordo"].Description,
             StringComparison.Ordinal
-        ); // It did not wait for its time to be over.
+        );
     }
 
     [Fact]

@@ -4,10 +4,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Protocol.Tests;
 
-/// <summary>
-/// What other programs were built against stays: names of methods, numbers and types of fields, and what their absence
-/// means.
-/// </summary>
+/// <summary>Method names and the wire encoding must stay compatible with existing clients.</summary>
 public sealed class GrpcContractTests
 {
     [Fact]
@@ -86,7 +83,7 @@ public sealed class GrpcContractTests
             }
             catch (InvalidProtocolBufferException)
             {
-                // Refused.
+                // Rejecting the bytes is a valid outcome.
             }
         }
     }

@@ -4,7 +4,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Ordo.Client.Tests.Readme;
 
-/// <summary>The C# of the package's README: each region is a block there, word for word.</summary>
+/// <summary>The samples in the package's README. Each region must match its code block exactly.</summary>
 internal static class ReadmeSamples
 {
     public static async Task QuickStartAsync()
@@ -14,8 +14,10 @@ internal static class ReadmeSamples
         var orders = client.GetSequence("orders");
 
         long id = await orders.NextAsync();
-        IdRange block = await orders.NextAsync(100); // these hundred follow each other
-        long invoice = await orders.NextAsync(idempotencyKey: "invoice-2026-0042"); // the same key, the same id: from any process, for 7 days
+        IdRange block = await orders.NextAsync(100); // 100 consecutive IDs.
+
+        // For 7 days, the same key returns the same ID in any process.
+        long invoice = await orders.NextAsync(idempotencyKey: "invoice-2026-0042");
         #endregion
         Assert.NotEqual(id + block.First, invoice);
     }
@@ -46,7 +48,7 @@ internal static class ReadmeSamples
         #endregion
     }
 
-    #region By key of the service
+    #region Keyed service
     public sealed class OrderService([FromKeyedServices("eu")] IOrdoClient ordo)
     {
         public ValueTask<long> NextAsync(CancellationToken cancellationToken) =>
@@ -63,15 +65,15 @@ internal static class ReadmeSamples
         }
         catch (OrdoRejectedException rejected) when (rejected.ErrorCode == OrdoErrorCode.SequenceExhausted)
         {
-            throw; // Nothing happened, and asking again changes nothing.
+            throw; // The request had no effect, and a retry would fail too.
         }
         catch (OrdoUnavailableException)
         {
-            return null; // Nothing happened: ask again when you like.
+            return null; // The request had no effect, so it is safe to retry.
         }
         catch (OrdoOutcomeUnknownException)
         {
-            return null; // It may have happened: ask again with the same key, and get what the first request got.
+            return null; // The request may have taken effect. Retry with the same key to get its ID.
         }
         #endregion
     }
@@ -87,12 +89,12 @@ internal static class ReadmeSamples
         {
             await orders.NextAsync(10, cancellationToken: cancellationToken);
         }
-        catch (OrdoCanceledException canceled) // The request had left.
+        catch (OrdoCanceledException canceled) // The request was already sent.
         {
-            IdRange unusedIds = await canceled.Outcome; // or an OrdoException
+            IdRange unusedIds = await canceled.Outcome; // Throws an OrdoException if the request failed.
             saveUnusedIds(unusedIds);
         }
-        catch (OperationCanceledException) // It had not: no id was taken.
+        catch (OperationCanceledException) // The request was not sent, so no ID was issued.
         { }
         #endregion
     }
@@ -103,9 +105,9 @@ internal static class ReadmeSamples
         var tickets = client.GetSequence("tickets");
         await tickets.CreateAsync(start: 1000, step: 10, keyRetention: TimeSpan.FromDays(30));
 
-        SequenceInfo? latest = await tickets.GetAsync(); // covers everything acknowledged before
-        SequenceInfo? local = await tickets.GetAsync(ReadLevel.Local); // what one member has, at once
-        IdRange? issued = await tickets.GetByIdempotencyKeyAsync("ticket-17"); // null: nobody used that key
+        SequenceInfo? latest = await tickets.GetAsync(); // Includes every acknowledged write.
+        SequenceInfo? local = await tickets.GetAsync(ReadLevel.Local); // Reads from one member and may be stale.
+        IdRange? issued = await tickets.GetByIdempotencyKeyAsync("ticket-17"); // Null if the key is unknown.
         await foreach (var sequence in client.ListSequencesAsync())
         {
             Console.WriteLine($"{sequence.Name}: {sequence.LastId}");
@@ -114,7 +116,7 @@ internal static class ReadmeSamples
         Assert.Equal((990L, 990L, null), (latest!.LastId, local!.LastId, issued));
     }
 
-#pragma warning disable CA2016 // Shown short: the token ends the reading.
+#pragma warning disable CA2016 // For brevity, the sample passes the token only to ReadAsync.
     public static async Task PublishAndReadAsync(
         IOrdoClient client,
         byte[] firstPayload,
@@ -124,10 +126,13 @@ internal static class ReadmeSamples
     {
         #region Messages
         var prices = client.GetTopic("prices");
-        long offset = await prices.PublishAsync("EUR 1.08"); // 1, 2, 3 … without a gap
-        await prices.PublishAsync([new(firstPayload), new(secondPayload)], idempotencyKey: "delivery-17"); // all or none, one behind the other, once
+        long offset = await prices.PublishAsync("EUR 1.08"); // Offsets start at 1 and have no gaps.
 
-        await foreach (var message in prices.ReadAsync(cancellationToken: cancellationToken)) // from the first that is kept; then live
+        // A batch is atomic and gets consecutive offsets. The key makes a retry safe.
+        await prices.PublishAsync([new(firstPayload), new(secondPayload)], idempotencyKey: "delivery-17");
+
+        // Starts at the oldest retained message, and then waits for new ones.
+        await foreach (var message in prices.ReadAsync(cancellationToken: cancellationToken))
         {
             Console.WriteLine($"{message.Offset} {message.Text}");
         }
@@ -140,7 +145,7 @@ internal static class ReadmeSamples
         #region ExpectedOffset
         try
         {
-            // Succeeds only if nobody has published since the message that this process saw last.
+            // Succeeds only if the last message that this process saw is still the newest one.
             return await prices.PublishAsync("EUR 1.09", expectedOffset: lastSeenOffset + 1);
         }
         catch (OrdoRejectedException rejected) when (rejected.ErrorCode == OrdoErrorCode.OffsetMismatch)
@@ -157,10 +162,12 @@ internal static class ReadmeSamples
         CancellationToken cancellationToken
     )
     {
-        #region Messages, read under a name
-        await foreach (var message in prices.ReadAsync(consumer: "billing", cancellationToken)) // goes on where a reader of this name left off, in any process
+        #region Consumers
+        // Resumes at the offset that the cluster has stored for this consumer.
+        await foreach (var message in prices.ReadAsync(consumer: "billing", cancellationToken))
         {
-            await processMessage(message); // done with when the next one is asked for: after a crash the last messages may come again
+            // Requesting the next message acknowledges this one. After a crash, recent messages may be repeated.
+            await processMessage(message);
         }
         #endregion
     }
@@ -174,13 +181,14 @@ internal static class ReadmeSamples
         CancellationToken cancellationToken
     )
     {
-        #region Messages, and a place kept in a database
-        await foreach (var message in prices.ReadAsync(from: await loadCursor(), cancellationToken)) // new TopicCursor() at first
+        #region Cursor stored in a database
+        // On the first run, loadCursor returns new TopicCursor().
+        await foreach (var message in prices.ReadAsync(from: await loadCursor(), cancellationToken))
         {
             await using var transaction = await database.BeginTransactionAsync(cancellationToken);
             await processMessage(message, transaction);
-            await saveCursor(message.NextCursor, transaction); // two numbers: the next offset, and the topic's id
-            await transaction.CommitAsync(cancellationToken); // both, or neither
+            await saveCursor(message.NextCursor, transaction); // A cursor holds the next offset and the topic ID.
+            await transaction.CommitAsync(cancellationToken); // Commits the changes and the cursor together.
         }
         #endregion
     }
@@ -200,18 +208,22 @@ internal static class ReadmeSamples
     {
         public Dictionary<string, int> Values { get; } = [];
 
+        // Apply must be deterministic. Do not use clocks, random numbers or I/O.
         public int Apply(Increment command) =>
-            Values[command.Name] = Values.GetValueOrDefault(command.Name) + command.Amount; // no clock, no chance, no I/O
+            Values[command.Name] = Values.GetValueOrDefault(command.Name) + command.Amount;
     }
     #endregion
 
     public static async Task JoinReplicaAsync(IOrdoClient client)
     {
-        #region Your own state, joined
-        await using var counters = await client.GetTopic("counts").JoinAsync<Counters>(); // in a host: services.AddReplica<Counters>("counts")
-        int newValue = await counters.SubmitAsync(new Increment("visits", 1)); // applied in every process; gives back what applying it here returned
-        int localValue = counters.Read(state => state.Values["visits"]); // from this process's own memory
-        await counters.SyncAsync(); // and now it covers everything acknowledged anywhere before
+        #region Joining a replica
+        // With dependency injection, use services.AddReplica<Counters>("counts") instead.
+        await using var counters = await client.GetTopic("counts").JoinAsync<Counters>();
+
+        // Every replica applies the command. The result comes from the local replica.
+        int newValue = await counters.SubmitAsync(new Increment("visits", 1));
+        int localValue = counters.Read(state => state.Values["visits"]); // Reads local memory.
+        await counters.SyncAsync(); // Waits until this replica has applied every acknowledged command.
         #endregion
         Assert.Equal((1, 1), (newValue, localValue));
     }
@@ -237,7 +249,7 @@ internal static class ReadmeSamples
             position = page.Position;
         }
 
-        await invoices.ArchiveAsync(position, "2025"); // rejected if a number was voided after the read
+        await invoices.ArchiveAsync(position, "2025"); // Rejected if a number was voided after the read.
         #endregion
     }
 

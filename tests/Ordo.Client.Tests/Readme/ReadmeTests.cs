@@ -3,16 +3,10 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Readme;
 
-/// <summary>
-/// The package's README shows C# that compiles, options and meters that exist with their defaults, and exceptions that
-/// are thrown.
-/// </summary>
+/// <summary>Checks that the samples, options and exceptions in the package's README match the code.</summary>
 public sealed partial class ReadmeTests
 {
-    /// <summary>
-    /// How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that
-    /// would never end.
-    /// </summary>
+    /// <summary>A timeout that stops only a runaway match, even on a busy machine.</summary>
     private const int RegexTimeoutMs = 60_000;
 
     private static readonly string ReadmeText = File.ReadAllText(
@@ -67,12 +61,12 @@ public sealed partial class ReadmeTests
         );
         await ReadmeSamples.HandleCancellationAsync(
             orders,
-            _ => Assert.Fail("Nothing was asked for."),
+            _ => Assert.Fail("A call that was canceled before it was sent must not issue IDs."),
             new CancellationToken(canceled: true)
         );
         await ReadmeSamples.HandleCancellationAsync(
             orders,
-            _ => Assert.Fail("Nobody cancelled."),
+            _ => Assert.Fail("A call that was not canceled must not report unused IDs."),
             TestContext.Current.CancellationToken
         );
         Assert.Equal(13, await orders.NextAsync(TestContext.Current.CancellationToken));

@@ -2,7 +2,7 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>A cancelled caller knows whether ids may have been given, and can learn which.</summary>
+/// <summary>After a cancellation, the caller can find out whether IDs were issued, and which ones.</summary>
 public sealed class CancellationTests
 {
     [Fact]
@@ -76,7 +76,7 @@ public sealed class CancellationTests
             var allStarted = new TaskCompletionSource();
             if (round == 1)
             {
-                // Cancel when every call observes the token, and an item is done but not yet answered.
+                // Cancel after all calls have started, when a request has been applied but has no reply yet.
                 foreach (var member in harness.FakeMembers)
                 {
                     member.OnNextIdRequestReceived = _ =>
@@ -102,7 +102,7 @@ public sealed class CancellationTests
                 await cancellationSource.CancelAsync();
             }
 
-            connectGate.TrySetResult(); // In the first round nothing has left before.
+            connectGate.TrySetResult(); // In the first round, this ensures that the cancellation precedes every send.
             foreach (var call in calls)
             {
                 try
@@ -116,7 +116,7 @@ public sealed class CancellationTests
                 }
                 catch (OperationCanceledException)
                 {
-                    canceledBeforeSend++; // None was given.
+                    canceledBeforeSend++; // No ID was issued.
                 }
             }
 
@@ -125,7 +125,7 @@ public sealed class CancellationTests
 
         Assert.True(
             canceledAfterSend > 0 && canceledBeforeSend >= 13,
-            $"{canceledAfterSend} cancelled after they had left, {canceledBeforeSend} before."
+            $"{canceledAfterSend} calls were canceled after being sent, and {canceledBeforeSend} before."
         );
         Assert.Equal(
             Enumerable.Range(1, (int)harness.Cluster.GetIssuedIdCount("orders")).Select(id => (long)id),

@@ -4,7 +4,7 @@ using Ordo.Client.Tests.Fakes;
 namespace Ordo.Client.Tests.Requests;
 
 /// <summary>
-/// A client that is closed, or is being closed: every call ends, at once and as documented, and nothing is left.
+/// Disposing a client ends all its calls promptly with the documented exceptions, and closes its connections.
 /// </summary>
 public sealed class ClientDisposalTests
 {
@@ -64,7 +64,7 @@ public sealed class ClientDisposalTests
         var orders = harness.Client.GetSequence("orders");
         var read = orders.GetAsync();
         var write = orders.CreateAsync();
-        var queuedWrite = orders.RemoveAsync(); // It waits for the write before.
+        var queuedWrite = orders.RemoveAsync(); // This call is queued behind the previous write.
         await bothReceived.Task;
         await harness.Client.DisposeAsync().AsTask().WaitAsync(WaitTimeout);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read.WaitAsync(WaitTimeout));
@@ -113,12 +113,15 @@ public sealed class ClientDisposalTests
         member.BeforeUnaryCallHook = _ => gate.Task;
         var options = ClientHarness.CreateClientOptions(members: member);
         var client = new OrdoClient(
-            ClientSettings.FromOptions(options, TimeProvider.System, new ThreadSafeRandom(TestSeed.Get()))
+            ClientSettings.FromOptions(options, TimeProvider.System, new ThreadSafeRandom(TestSeed.Get())) with
+            {
+                ConnectTimeout = ClientHarness.LongTimeout,
+            }
         );
         var call = client.GetSequence("orders").NextAsync().AsTask();
         var read = client.GetSequence("orders").GetAsync();
         await received.Task;
-        await client.DisposeAsync().AsTask().WaitAsync(WaitTimeout); // The time for a connection is a minute.
+        await client.DisposeAsync().AsTask().WaitAsync(WaitTimeout);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => call);
         await Assert.ThrowsAsync<OrdoUnavailableException>(() => read);
         gate.SetResult();

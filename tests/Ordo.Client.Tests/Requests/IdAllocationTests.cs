@@ -3,7 +3,7 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>Ids when all is well.</summary>
+/// <summary>Tests basic ID allocation, batching and argument validation.</summary>
 public sealed class IdAllocationTests
 {
     [Fact]
@@ -24,7 +24,7 @@ public sealed class IdAllocationTests
         await using var harness = await ClientHarness.StartAsync(members: 3);
         var orders = harness.Client.GetSequence("orders");
 
-        // All of them wait for the first connection.
+        // The calls queue up while the client connects.
         var ids = await Task.WhenAll(Enumerable.Range(0, 500).Select(_ => orders.NextAsync().AsTask()).ToList());
         Assert.Equal(Enumerable.Range(1, 500).Select(id => (long)id), ids.Order());
         Assert.Equal(1, harness.FakeMembers.Sum(member => member.TotalAcceptedConnectionCount));
@@ -48,7 +48,7 @@ public sealed class IdAllocationTests
         };
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.ApplyWithoutReply;
         var calls = Enumerable.Range(0, 3000).Select(_ => orders.NextAsync().AsTask()).ToList();
-        await allReceived.Task; // Nothing makes the client send anything twice.
+        await allReceived.Task; // The client has no reason to retry, so these requests are distinct.
         Assert.Equal(3, harness.Cluster.OpenSessionCount);
         member.NextIdHandlingSelector = _ => NextIdRequestHandling.Apply;
         member.AbortConnections();

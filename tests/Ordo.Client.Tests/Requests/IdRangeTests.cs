@@ -1,6 +1,5 @@
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>A range is its ids, in their order.</summary>
 public sealed class IdRangeTests
 {
     [Theory]

@@ -3,7 +3,10 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>Members that fail: each id is given once, and the two kinds of failure are told apart.</summary>
+/// <summary>
+/// When members fail, each request is applied at most once, and the client distinguishes "unavailable" from "outcome
+/// unknown".
+/// </summary>
 public sealed class MemberFailureTests
 {
     [Theory]
@@ -106,7 +109,7 @@ public sealed class MemberFailureTests
     }
 
     [Fact]
-    public async Task Publication_that_the_member_finds_invalid_is_rejected_without_a_retry()
+    public async Task Invalid_publication_is_rejected_without_a_retry()
     {
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];

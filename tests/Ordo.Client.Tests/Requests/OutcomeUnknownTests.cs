@@ -4,7 +4,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>Nothing says that a request was not done while it may have been (INVARIANTS 15).</summary>
+/// <summary>The client never reports that a request had no effect if it may have been applied.</summary>
 public sealed class OutcomeUnknownTests
 {
     [Theory]
@@ -168,7 +168,8 @@ public sealed class OutcomeUnknownTests
     [Fact]
     public async Task Timeout_of_a_write_includes_its_time_in_the_queue()
     {
-        await using var harness = await ClientHarness.StartAsync(timeout: 3 * ClientHarness.ShortTimeout); // The first of them leave before it has passed, also on a busy machine.
+        // The timeout is long enough for the first write to be sent, even on a busy machine.
+        await using var harness = await ClientHarness.StartAsync(timeout: 3 * ClientHarness.ShortTimeout);
         var creates = 0;
         harness.FakeMembers[0].OnUnaryCallReceived = method => Interlocked.Add(ref creates, method == "Create" ? 1 : 0);
         harness.FakeMembers[0].BeforeUnaryCallHook = method =>

@@ -4,7 +4,9 @@ using Ordo.Client.Tests.Fakes;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>The loop of a lane: whose it is, and what becomes of its callers when it breaks.</summary>
+/// <summary>
+/// Tests the execution context of a session stream's background loop, and how failures in the loop affect callers.
+/// </summary>
 public sealed class RequestLoopTests
 {
     private static readonly AsyncLocal<string?> CallerAsyncLocalValue = new();
@@ -54,7 +56,8 @@ public sealed class RequestLoopTests
     [Fact]
     public async Task Throwing_listener_of_abandoned_IDs_does_not_affect_callers()
     {
-        const int AbandonedCount = 7919; // No other test abandons as many: the meter is that of the process.
+        // The meter is shared by the whole process, so this count must be unique to this test.
+        const int AbandonedCount = 7919;
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         var thrown = 0;
@@ -62,7 +65,8 @@ public sealed class RequestLoopTests
             Interlocked.Increment(ref thrown)
         );
         using var cancellationSource = new CancellationTokenSource();
-        member.OnNextIdRequestReceived = item => // Done by then, and no answer has left.
+        // This callback runs after the request is applied and before the reply is sent.
+        member.OnNextIdRequestReceived = item =>
         {
             if (item.Count == AbandonedCount)
             {
@@ -92,7 +96,7 @@ public sealed class RequestLoopTests
     [Fact]
     public async Task Throwing_listener_of_retries_does_not_stop_the_send_loop()
     {
-        const int RetriedCount = 337; // No other test repeats as many in one frame.
+        const int RetriedCount = 337; // No other test retries this many requests in one frame.
         await using var harness = await ClientHarness.StartAsync();
         var member = harness.FakeMembers[0];
         var thrown = 0;
@@ -128,6 +132,7 @@ public sealed class RequestLoopTests
         var now = clock.GetTimestamp();
         var invalidRequest = new PendingRequest(new RequestPool());
         var call = new ValueTask<long>(invalidRequest, invalidRequest.ValueTaskVersion).AsTask();
+        // The null name makes the send loop throw.
         invalidRequest.Initialize(
             null!,
             1,
@@ -138,7 +143,7 @@ public sealed class RequestLoopTests
             now,
             now + (10 * clock.TimestampFrequency),
             CancellationToken.None
-        ); // Nothing can send a name that is not there.
+        );
         harness.Client.StreamPool.SubmitRequest(invalidRequest);
         await Assert.ThrowsAnyAsync<OrdoException>(() => call);
         Assert.Equal(2, await orders.NextAsync());
@@ -231,7 +236,7 @@ public sealed class RequestLoopTests
         Assert.Equal(2, await other);
     }
 
-    /// <summary>Begins calls while the member does not say who it is, so that they leave together.</summary>
+    /// <summary>Starts calls while the first connection is blocked, so that they are sent in one frame.</summary>
     private static async Task<Task<long>[]> StartCallsBatchedInOneFrameAsync(
         FakeMember member,
         Func<Task<long>[]> startCalls
@@ -246,7 +251,7 @@ public sealed class RequestLoopTests
         return calls;
     }
 
-    /// <summary>Listens to a counter, and throws when it counts as many at once.</summary>
+    /// <summary>Starts a listener that throws when the counter is incremented by exactly the given count.</summary>
     private static MeterListener StartThrowingMeterListener(string counter, long count, Action onThrow)
     {
         var listener = new MeterListener

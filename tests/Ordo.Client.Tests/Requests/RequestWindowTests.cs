@@ -2,7 +2,7 @@ using Ordo.Client.Requests;
 
 namespace Ordo.Client.Tests.Requests;
 
-/// <summary>Numbers rise, and never lie further apart than a session allows.</summary>
+/// <summary>Request numbers increase, and the pending ones always fit in the session's window.</summary>
 public sealed class RequestWindowTests
 {
     private readonly RequestPool _requestPool = new();

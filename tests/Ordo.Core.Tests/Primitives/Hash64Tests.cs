@@ -2,7 +2,9 @@ namespace Ordo.Primitives.Tests;
 
 public sealed class Hash64Tests
 {
-    /// <summary>Members compare hashes, so the optimized code must agree with the definition on every processor.</summary>
+    /// <summary>
+    /// Members compare hashes, so the optimized code must agree with the definition on every processor.
+    /// </summary>
     [Fact]
     public void The_hash_matches_its_definition_for_every_length()
     {

@@ -2,7 +2,9 @@ using System.Text;
 
 namespace Ordo.Raft.Tests;
 
-/// <summary>What the log says is flushed while it is cut at either end under a flush that is still going on.</summary>
+/// <summary>
+/// Tests the in-memory log, including its flushed index when it is truncated or compacted during a flush.
+/// </summary>
 public sealed class RaftLogTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.Raft.Tests;
 
 /// <summary>
-/// What no trace of well-behaved machines can show: messages that nobody of ours sends, and invariants that are broken.
+/// Tests cases that the trace scripts cannot produce, such as invalid messages and broken invariants.
 /// </summary>
 public sealed class RaftMachineTests
 {
@@ -15,7 +15,7 @@ public sealed class RaftMachineTests
     [Fact]
     public void Commit_index_does_not_pass_the_last_entry_of_the_request()
     {
-        // Figure 2, AppendEntries receiver 5. Entries 3 and 4 agree with nothing that this leader has shown.
+        // Figure 2, AppendEntries receiver 5. Entries 3 and 4 are not known to match this leader's log.
         var machine = CreateFollowerWithEntryTerms(1, 1, 1, 1);
 
         machine.Receive(
@@ -63,7 +63,8 @@ public sealed class RaftMachineTests
         Assert.Equal(StartTime, machine.NextTickAt);
         machine.Tick(StartTime);
         Assert.Equal((RaftRole.Candidate, new Term(4)), (machine.Role, machine.Term));
-        machine.OnPersisted(machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!.PersistId); // Its own vote counts once it is on the disk, not before.
+        // The candidate's own vote counts only after it is flushed.
+        machine.OnPersisted(machine.EndStepAndCollectEffects(diskIdle: true).BatchToPersist!.PersistId);
         Assert.Equal(RaftRole.Leader, machine.Role);
     }
 
@@ -81,8 +82,7 @@ public sealed class RaftMachineTests
     [Fact]
     public void Replacing_a_committed_entry_stops_the_member()
     {
-        // No leader leaves out what follows a committed entry and then sends another one in its place; memory that lies
-        // may.
+        // A correct leader never sends two entries with the same index, but memory corruption could cause this.
         var machine = CreateFollowerWithEntryTerms(1, 1);
         machine.Receive(Member2Id, CreateAppendRequest(2, prevIndex: 2, prevTerm: 1, commit: 2), StartTime);
 
@@ -111,8 +111,8 @@ public sealed class RaftMachineTests
         );
 
     [Theory]
-    [InlineData(2, 2)] // Its log has another entry where this one's is committed,
-    [InlineData(1, 1)] // or sends one.
+    [InlineData(2, 2)] // The request's previous entry conflicts with a committed entry.
+    [InlineData(1, 1)] // The request contains an entry that conflicts with a committed entry.
     public void Leader_that_conflicts_with_a_committed_entry_stops_the_member(long prevIndex, long prevTerm)
     {
         var machine = CreateFollowerWithCommitIndex(commit: 2, 1, 1, 1);
@@ -129,7 +129,7 @@ public sealed class RaftMachineTests
 
         Assert.Throws<RaftInvariantException>(() =>
             machine.Receive(Member2Id, new Heartbeat(new Term(2), new LogIndex(7), 1), StartTime)
-        ); // What this member acknowledged is gone.
+        ); // Such a heartbeat means that the member has lost entries that it acknowledged.
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Raft.Tests;
 
-/// <summary>The one place that counts votes and disks.</summary>
+/// <summary>Tests the quorum calculations for elections and commits.</summary>
 public sealed class VoterSetTests
 {
     [Theory]

@@ -173,7 +173,8 @@ public sealed class BootstrapMachineTests
             staleMember.HandleHandshake(machines[0].CreateOutgoingHandshake(staleMember.Identity.Member));
         }
 
-        Assert.Equal((BootstrapState.Removed, BootstrapState.Bootstrapped), (machines[1].State, machines[2].State)); // The lost directory was found again: too late.
+        // The old data directory of member 2 has reappeared, but it has already been replaced.
+        Assert.Equal((BootstrapState.Removed, BootstrapState.Bootstrapped), (machines[1].State, machines[2].State));
         Assert.Equal(
             new MemberId(2, Generation: 1),
             machines[2].Identity.Configuration!.FindByDirectoryId(replacement.DirectoryId)!.Id
@@ -312,15 +313,15 @@ public sealed class BootstrapMachineTests
         Assert.Equal(
             BootstrapState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(8, 5))
-        ); // Another start has used it.
+        ); // The copy lacks an incarnation that the peer has seen.
         Assert.Equal(
             BootstrapState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 5))
-        ); // It was copied while the member ran.
+        ); // The directory was copied while the member was running.
         Assert.Equal(
             BootstrapState.RolledBack,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 500), new IncarnationRecord(8, 20))
-        ); // It has written more than it forgot.
+        ); // The rollback is detected even if the member has since written more records than it lost.
         Assert.Equal(
             BootstrapState.Bootstrapped,
             GetStateAfterHandshake(copy, new IncarnationRecord(9, 5), new IncarnationRecord(7, 4))

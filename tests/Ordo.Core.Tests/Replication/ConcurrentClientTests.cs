@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Replication.Tests;
 
 /// <summary>
-/// A crowd of callers who ask again when they are answered, so that commands gather at the leader, and what happens to
-/// it meanwhile.
+/// Tests leader faults under load. Many clients each send a new request as soon as the previous one completes, so
+/// commands queue up at the leader.
 /// </summary>
 public sealed class ConcurrentClientTests
 {
@@ -38,11 +38,11 @@ public sealed class ConcurrentClientTests
         }
 
         RunClientsFor(100);
-        Assert.True(_issuedIds.Count > 2 * ClientCount, $"{_issuedIds.Count} ids in the first 100 ms.");
+        Assert.True(_issuedIds.Count > 2 * ClientCount, $"Only {_issuedIds.Count} IDs were issued in 100 ms.");
         for (var round = 0; round < TestRun.ChooseRoundCountByTier(defaultTier: 3, higherTiers: 7); round++)
         {
             InjectFault(fault, _cluster.LeaderId);
-            RunClientsFor(1501); // An odd number: each time it happens at another moment of a round.
+            RunClientsFor(1501); // The odd duration shifts each fault to a different point in the request cycle.
             ClearFault(fault);
             RunClientsFor(1500);
             _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
@@ -60,7 +60,7 @@ public sealed class ConcurrentClientTests
         Assert.True(
             fault is not ("nothing" or "the leader hands over" or "the leader restarts")
                 || (_unavailableFailureCount, _outcomeUnknownCount) == (0, 0),
-            $"{_unavailableFailureCount} were not done, {_outcomeUnknownCount} unknown."
+            $"{_unavailableFailureCount} requests failed as unavailable, and {_outcomeUnknownCount} as outcome unknown."
         );
     }
 
@@ -75,10 +75,10 @@ public sealed class ConcurrentClientTests
 
         RunClientsFor(200);
         _memberIdsWhoseClientsLeft.AddRange([new MemberId(2), new MemberId(3)]);
-        RunClientsFor(50); // Until nobody waits who has left.
+        RunClientsFor(50); // Let the last requests of the departed clients complete.
         var before = _issuedIds.Count;
         RunClientsFor(500);
-        Assert.True(_issuedIds.Count - before > 100, $"{_issuedIds.Count - before} ids in half a second.");
+        Assert.True(_issuedIds.Count - before > 100, $"Only {_issuedIds.Count - before} IDs were issued in 500 ms.");
     }
 
     private void SubmitNextIdsRequest(MemberId memberId) =>
@@ -135,7 +135,7 @@ public sealed class ConcurrentClientTests
         }
     }
 
-    /// <summary>Nobody answers the callers of a member that was killed: they ask again.</summary>
+    /// <summary>Kills and restarts a member, and resubmits the requests that were lost in the crash.</summary>
     private void RestartMemberAndResubmitRequests(MemberId leader)
     {
         _cluster.KillMemberWithPowerLoss(leader);

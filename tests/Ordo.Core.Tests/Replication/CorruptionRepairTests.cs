@@ -5,7 +5,7 @@ using Ordo.Storage;
 namespace Ordo.Replication.Tests;
 
 /// <summary>
-/// What goes bad on the disk of a running member is written anew: nobody but its next start would have noticed.
+/// Tests that a running member replaces its corrupt files, which would otherwise go unnoticed until a restart.
 /// </summary>
 public sealed class CorruptionRepairTests
 {
@@ -61,7 +61,7 @@ public sealed class CorruptionRepairTests
             _cluster.RunUntil(() => callback.Result is not null);
         }
 
-        _cluster.RunFor(1100); // Everybody has heard of it, and told so.
+        _cluster.RunFor(1100); // Let all members apply the commands and report their status.
     }
 
     private static bool IsSnapshotFileName(string name) => name.StartsWith("snapshot-", StringComparison.Ordinal);

@@ -2,7 +2,9 @@ using Ordo.Primitives;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>Who waits for whom at the leader: a model of callers with exact times, and no clock.</summary>
+/// <summary>
+/// Tests how long the leader delays commands to batch them, using simulated clients and simulated time.
+/// </summary>
 public class GroupCommitPolicyTests
 {
     [Theory]
@@ -32,7 +34,7 @@ public class GroupCommitPolicyTests
         model.ResetStatistics();
         model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.True(model.MeanBatchSize >= 0.8 * clientCount, $"{model.MeanBatchSize:F1} of {clientCount} in a group.");
+        Assert.True(model.MeanBatchSize >= 0.8 * clientCount, $"The mean batch size was {model.MeanBatchSize:F1}.");
     }
 
     [Fact]
@@ -47,7 +49,7 @@ public class GroupCommitPolicyTests
         model.ResetStatistics();
         model.RunFor(TimeSpan.FromSeconds(1));
 
-        Assert.True(model.MeanBatchSize >= 0.8 * 128, $"{model.MeanBatchSize:F1} of 128 in a group.");
+        Assert.True(model.MeanBatchSize >= 0.8 * 128, $"The mean batch size was {model.MeanBatchSize:F1} of 128.");
     }
 
     [Fact]
@@ -58,10 +60,10 @@ public class GroupCommitPolicyTests
 
         model.RunFor(TimeSpan.FromSeconds(5));
 
-        Assert.True(model.MeanBatchingDelayUs <= 10, $"Held for {model.MeanBatchingDelayUs:F1} us in the mean.");
+        Assert.True(model.MeanBatchingDelayUs <= 10, $"The mean delay was {model.MeanBatchingDelayUs:F1} us.");
         Assert.True(
             model.MaxBatchingDelayUs <= GroupCommitPolicy.MaxBatchDelay.TotalMicroseconds,
-            $"Held for {model.MaxBatchingDelayUs} us."
+            $"The longest delay was {model.MaxBatchingDelayUs} us."
         );
     }
 
@@ -91,7 +93,7 @@ public class GroupCommitPolicyTests
         );
         Assert.True(
             withGroupCommit >= 0.9 * withoutGroupCommit,
-            $"{withGroupCommit} ids instead of {withoutGroupCommit}."
+            $"The leader sent {withGroupCommit} commands with group commit, but {withoutGroupCommit} without it."
         );
     }
 
@@ -108,11 +110,11 @@ public class GroupCommitPolicyTests
         model.RunFor(TimeSpan.FromSeconds(1));
 
         Assert.InRange(model.MaxBatchingDelayUs, 1, 1_500);
-        Assert.True(model.DelayedCommandCount <= 20, $"{model.DelayedCommandCount} commands were held.");
+        Assert.True(model.DelayedCommandCount <= 20, $"{model.DelayedCommandCount} commands were delayed.");
     }
 
     /// <summary>
-    /// Callers, a leader and flights that all take their times exactly; what happens at one time happens in one turn.
+    /// Simulates clients and a leader with a fixed commit latency. Simultaneous events are handled in one step.
     /// </summary>
     private sealed class ClientLoadSimulation(long commitLatencyUs, bool useGroupCommit = true)
     {
@@ -268,7 +270,7 @@ public class GroupCommitPolicyTests
             list.Add(loadEvent);
         }
 
-        /// <summary>The same numbers in every run.</summary>
+        /// <summary>Returns the next number of a pseudorandom sequence that is the same in every run.</summary>
         private long NextRandom(long maxExclusive)
         {
             _randomState = (_randomState * 6364136223846793005) + 1442695040888963407;

@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>What a member does with principals, besides passing them to the state machine.</summary>
+/// <summary>Tests the access control that a member performs outside the state machine.</summary>
 public sealed class MemberAccessControlTests
 {
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];

@@ -163,7 +163,7 @@ public sealed class MemberTests
         var cluster = StartClusterWithLeader(snapshotIntervalBytes: 4096);
         var laggingFollower = cluster.FirstFollowerId;
         cluster.IsolatedMemberIds.Add(laggingFollower);
-        cluster.RunFor(1500); // By now the leader keeps nothing for it any more.
+        cluster.RunFor(1500); // After this time, the leader no longer retains entries for the follower.
         var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "k1"));
         cluster.RunUntil(() => original.Result is not null);
         for (var i = 0; i < 300; i++)
@@ -258,7 +258,8 @@ public sealed class MemberTests
         AssertUnavailable($"member {others[1]} does not support it.");
         Assert.Equal(last, cluster[cluster.LeaderId].Raft.LastIndex);
 
-        EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[1]); // It was updated, and has greeted again.
+        // The last member has been upgraded, and sends a new handshake.
+        EnqueueHandshakesWithFeatureLevel(cluster, member, CounterModule.RequiredFeatureLevel, others[1]);
         var incremented = cluster.SubmitCommand(member, new IncrementCounterCommand());
         cluster.RunUntil(() => incremented.Result is not null);
         Assert.Equal(1, incremented.Result!.Value.GetPayload<CounterValue>().Value);
@@ -316,7 +317,7 @@ public sealed class MemberTests
                 GetOtherMemberIds(cluster.LeaderId)
                     .All(id => cluster[id].State.Topics.Find("news")?.LastOffset == message)
             );
-            Assert.InRange(cluster.NowMicroseconds - startedAt, 0, 2000); // No heartbeat has to come first.
+            Assert.InRange(cluster.NowMicroseconds - startedAt, 0, 2000); // This is far below the heartbeat interval.
         }
     }
 
@@ -337,7 +338,7 @@ public sealed class MemberTests
             cluster.StartMember(skewedMember);
             var callback = cluster.SubmitCommand(skewedMember, NextIdCommand);
             cluster.RunUntil(() => callback.Result is not null);
-            cluster.RunFor(600); // By now it has heard the leader.
+            cluster.RunFor(600); // Let the member receive the cluster time from the leader.
         }
 
         var retry = cluster.SubmitCommand(
@@ -350,7 +351,9 @@ public sealed class MemberTests
             cluster[cluster.LeaderId].State.ClusterTimeMs - ThreeMemberCluster.StartUnixMs,
             0,
             cluster.NowMicroseconds / 1000
-        ); // Nor does the cluster's time stand still.
+        );
+
+        // The cluster time must also keep advancing.
         Assert.InRange(
             SubmitCommandAndGetClusterTimeMs(cluster) - ThreeMemberCluster.StartUnixMs,
             (cluster.NowMicroseconds / 1000) - 5000,
@@ -365,14 +368,15 @@ public sealed class MemberTests
         var original = cluster.SubmitCommand(cluster.LeaderId, new NextIdsCommand("orders", IdempotencyKey: "order-1"));
         cluster.RunUntil(() => original.Result is not null);
         var before = cluster[cluster.LeaderId].State.ClusterTimeMs;
-        cluster.RunFor(2000); // Everybody has noted how old the cluster is.
+        cluster.RunFor(2000); // Let all members persist the cluster time.
         RestartAllWithClocksShiftedByDays(cluster, 0.5, 0.5, 400);
         Assert.InRange(
             TimeSpan.FromMilliseconds(SubmitCommandAndGetClusterTimeMs(cluster) - before).TotalDays,
             0.5,
             0.501
         );
-        RestartAllWithClocksShiftedByDays(cluster, -300, -300, -300); // All clocks are set back: the cluster gets older from where it was.
+        // If all clocks jump backward, the cluster time continues from its previous value.
+        RestartAllWithClocksShiftedByDays(cluster, -300, -300, -300);
         Assert.InRange(
             TimeSpan.FromMilliseconds(SubmitCommandAndGetClusterTimeMs(cluster) - before).TotalDays,
             0.5,
@@ -389,7 +393,7 @@ public sealed class MemberTests
     private static MemberId[] GetOtherMemberIds(MemberId member) =>
         [.. Enumerable.Range(1, 3).Select(id => new MemberId(id)).Where(id => id != member)];
 
-    /// <summary>Members have greeted another one, and told it what they know.</summary>
+    /// <summary>Sends a member handshakes from peers that support the given feature level.</summary>
     private static void EnqueueHandshakesWithFeatureLevel(
         ThreeMemberCluster cluster,
         MemberId to,
@@ -411,7 +415,9 @@ public sealed class MemberTests
             )
         );
 
-    /// <summary>All members stop, and start again when their clocks show so many days more.</summary>
+    /// <summary>
+    /// Kills all members, shifts each wall clock by the given number of days, and restarts the members.
+    /// </summary>
     private static void RestartAllWithClocksShiftedByDays(ThreeMemberCluster cluster, params double[] days)
     {
         for (var index = 0; index < days.Length; index++)

@@ -5,7 +5,9 @@ using Ordo.Storage;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>Data of an earlier version is rejected with a clear message, and is not mistaken for corrupt data.</summary>
+/// <summary>
+/// Data of an earlier version is rejected with a clear message, and is not mistaken for corrupt data.
+/// </summary>
 public sealed class OlderFormatTests
 {
     private static readonly MemberId Self = new(1);

@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>What an operator asks of a leader, and what becomes of it.</summary>
+/// <summary>Tests how the leader handles requests to change the membership.</summary>
 public sealed class ReconfigurationTests
 {
     private readonly ThreeMemberCluster _cluster = new();
@@ -11,7 +11,7 @@ public sealed class ReconfigurationTests
     public ReconfigurationTests()
     {
         _cluster.RunUntil(() => !_cluster.LeaderId.IsNone);
-        _cluster.RunFor(1500); // Everybody has told how it stands.
+        _cluster.RunFor(1500); // Let all members report their status.
     }
 
     private MemberId[] FollowerIds =>
@@ -87,7 +87,7 @@ public sealed class ReconfigurationTests
     {
         Array.ForEach(FollowerIds, other => SendHandshakeToLeader(other));
         var (leader, callback) = (_cluster.LeaderId, new ResultRecordingCallback());
-        _cluster.ShouldInterceptMessage = _ => true; // Nothing arrives any more.
+        _cluster.ShouldInterceptMessage = _ => true; // No further message is delivered.
         _cluster.EnqueueInput(
             leader,
             new MembershipChangeInput(
@@ -116,7 +116,8 @@ public sealed class ReconfigurationTests
 
         SendHandshakeToLeader(second, isCorrupt: true);
         _cluster.RunFor(1500);
-        Assert.False(_cluster[leader].Configuration[second.Value]!.IsWaitingToJoin); // What the first one had is nowhere else.
+        // The first member has not recovered yet, so discarding a second copy of the data would be unsafe.
+        Assert.False(_cluster[leader].Configuration[second.Value]!.IsWaitingToJoin);
     }
 
     private void SendHandshakeToLeader(MemberId member, bool isCorrupt = false) =>

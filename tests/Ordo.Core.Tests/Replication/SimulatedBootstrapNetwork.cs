@@ -16,7 +16,7 @@ internal sealed class SimulatedBootstrapNetwork
 
     public long NowUnixMs { get; set; } = 1_800_000_000_000;
 
-    /// <summary>The addresses on one side of a partition. Empty if there is none.</summary>
+    /// <summary>The addresses on one side of a partition. Empty if the network is not partitioned.</summary>
     public HashSet<int> IsolatedMemberNumbers { get; } = [];
 
     public bool IsSecure { get; init; }
@@ -201,7 +201,8 @@ internal sealed class SimulatedBootstrapNetwork
             return false;
         }
 
-        // The members of a named cluster that lost their data have their former marks, but nobody talks to them.
+        // In a named cluster, a member that lost its data can have the same directory ID as before. Its peers reject it
+        // as rolled back, so it does not count toward the quorum.
         var configuration = host.BootstrapMachine.Identity.Configuration!;
         var reachableVoters = _runningHosts.Values.Count(other =>
             other.State == BootstrapState.Bootstrapped

@@ -45,7 +45,8 @@ public sealed class StateHashCheckerTests
         ReceivePeerStateHash(Member3Id, peerIndex: 1, _state.Hash, appliedIndex: 1);
         ReceivePeerStateHash(Member2Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1);
         ReceivePeerStateHash(Member2Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1);
-        ReceivePeerStateHash(Member2Id, peerIndex: 0, default, appliedIndex: 1); // What is behind is compared there.
+        // A hash for an earlier index is ignored, because the member that lags does the comparison.
+        ReceivePeerStateHash(Member2Id, peerIndex: 0, default, appliedIndex: 1);
         _checker.RemovePeer(Member3Id);
         Assert.Throws<StateCorruptException>(() =>
             ReceivePeerStateHash(Member2Id, peerIndex: 1, MismatchingStateHash, appliedIndex: 1)

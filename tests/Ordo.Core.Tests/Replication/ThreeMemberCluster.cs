@@ -7,7 +7,7 @@ using Ordo.Storage;
 
 namespace Ordo.Replication.Tests;
 
-/// <summary>What became of one command or read of a test.</summary>
+/// <summary>Records the outcome of one command or read.</summary>
 internal sealed class ResultRecordingCallback : ICommandCallback, IStateReadCallback
 {
     public CommandResult? Result { get; private set; }
@@ -32,12 +32,12 @@ internal sealed class EventRecordingListener : IStateListener
 }
 
 /// <summary>
-/// Three members on disks in memory that exchange messages at once, for tests of single rules; whole histories under
-/// faults belong to the simulator.
+/// Runs three members with in-memory disks and no network delay, for tests of individual behaviors. Use the simulator
+/// to test long runs with random faults.
 /// </summary>
 internal sealed class ThreeMemberCluster
 {
-    /// <summary>What the right wall clocks show at instant 0, in Unix milliseconds.</summary>
+    /// <summary>The time of an accurate wall clock at instant 0, in Unix milliseconds.</summary>
     public const long StartUnixMs = 1_790_812_800_000;
 
     private static readonly MemberId[] MemberIds = [new(1), new(2), new(3)];
@@ -62,7 +62,7 @@ internal sealed class ThreeMemberCluster
             snapshotIntervalBytes
         ) { }
 
-    /// <summary>Members over directories of a cluster, whose clocks are all off.</summary>
+    /// <summary>Starts the members on the given disks, with the same skew on every wall clock.</summary>
     public ThreeMemberCluster(
         Guid clusterId,
         IReadOnlyDictionary<MemberId, MemoryDisk> disks,
@@ -89,10 +89,10 @@ internal sealed class ThreeMemberCluster
     /// <summary>Members whose messages are lost, both ways.</summary>
     public HashSet<MemberId> IsolatedMemberIds { get; } = [];
 
-    /// <summary>Members whose flushes do not end.</summary>
+    /// <summary>Members whose flushes never complete.</summary>
     public HashSet<MemberId> MemberIdsWithStalledDisk { get; } = [];
 
-    /// <summary>Which messages stay on their way: they are kept in <see cref="InterceptedMessages"/>.</summary>
+    /// <summary>Selects the messages to add to <see cref="InterceptedMessages"/> instead of delivering them.</summary>
     public Predicate<PeerMessage> ShouldInterceptMessage { get; set; } = _ => false;
 
     /// <summary>The capacity with which a member starts next, where it is not the default.</summary>
@@ -153,7 +153,7 @@ internal sealed class ThreeMemberCluster
         );
     }
 
-    /// <summary>How far the wall clock of a member is off.</summary>
+    /// <summary>The offset of each member's wall clock from the correct time.</summary>
     public Dictionary<MemberId, TimeSpan> WallClockSkewByMember { get; }
 
     private StepTime GetStepTime(MemberId id) =>
@@ -216,7 +216,7 @@ internal sealed class ThreeMemberCluster
             }
         }
 
-        Assert.Fail($"It did not happen within {timeoutMs} simulated milliseconds.");
+        Assert.Fail($"The condition was not met within {timeoutMs} simulated milliseconds.");
     }
 
     public void RunFor(int milliseconds)

@@ -1,6 +1,6 @@
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Who may do what, as the order says it.</summary>
+/// <summary>Tests the replicated users and their permissions.</summary>
 public sealed class AccessControlTests
 {
     private static readonly AccessRule[] AdminRules = [new(Permission.Admin, "")];

@@ -199,12 +199,12 @@ public sealed class CommandCodecTests
     [Theory]
     [InlineData("0002030000" + "00" + "1000")] // member 0
     [InlineData("80020203" + "0000" + "00" + "1000")] // member 256
-    [InlineData("0100030000" + "00" + "1000")] // boot 0
+    [InlineData("0100030000" + "00" + "1000")] // incarnation 0
     [InlineData("0102000000" + "00" + "1000")] // number 0
-    [InlineData("010203FFFFFFFFFFFFFFFFFF0100" + "00" + "1000")] // time outside
-    [InlineData("0102030000" + "08" + "1000")] // a flag that is none
+    [InlineData("010203FFFFFFFFFFFFFFFFFF0100" + "00" + "1000")] // time out of range
+    [InlineData("0102030000" + "08" + "1000")] // unknown flag
     [InlineData("0102030000" + "01000101" + "1000")] // session 0
-    [InlineData("0102030000" + "01010102" + "1000")] // lowest awaited above the number
+    [InlineData("0102030000" + "01010102" + "1000")] // lowest pending number above the request number
     [InlineData("0102030000" + "00" + "0000")] // kind 0
     [InlineData("0102030000" + "00" + "1200")] // unknown kind
     [InlineData("0102030000" + "00" + "1100" + "00")] // close session 0
@@ -212,21 +212,21 @@ public sealed class CommandCodecTests
     [InlineData("0102030000" + "00" + "01" + "0120" + "01" + "00" + "00")] // a space as name
     [InlineData("0102030000" + "00" + "01" + "01C3" + "01" + "00" + "00")] // not ASCII
     [InlineData("0102030000" + "00" + "01" + "0161" + "00" + "00" + "00")] // count 0
-    [InlineData("0102030000" + "00" + "01" + "0161" + "A18D06" + "00" + "00")] // count 100 001
+    [InlineData("0102030000" + "00" + "01" + "0161" + "A18D06" + "00" + "00")] // count 100,001
     [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "02" + "00")] // create neither 0 nor 1
     [InlineData("0102030000" + "00" + "01" + "0161" + "01" + "00" + "0120")] // a space as key
     [InlineData("0102030000" + "00" + "02" + "0161" + "FFFFFFFFFFFFFFFFFF01" + "01" + "00")] // start above 2^63 - 1
     [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "00" + "00")] // step 0
-    [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "8194EBDC03" + "00")] // step 1 000 000 001
-    [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "01" + "01")] // keys kept 1 ms
-    [InlineData("0102030000" + "00" + "04" + "0161" + "00")] // keys kept 0 ms
+    [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "8194EBDC03" + "00")] // step 1,000,000,001
+    [InlineData("0102030000" + "00" + "02" + "0161" + "00" + "01" + "01")] // key retention of 1 ms
+    [InlineData("0102030000" + "00" + "04" + "0161" + "00")] // key retention of 0 ms
     [InlineData("0102030000" + "00" + "2000" + "00")] // level 0
-    [InlineData("0102030000" + "00" + "2000" + "02")] // a level that nobody knows
-    [InlineData("0102030000" + "00" + "37" + "0161")] // an unknown kind
+    [InlineData("0102030000" + "00" + "2000" + "02")] // unsupported feature level
+    [InlineData("0102030000" + "00" + "37" + "0161")] // a trim command without its fields
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "00")] // no message
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "02" + "00" + "00")] // one message of two
     [InlineData("0102030000" + "00" + "30" + "0161" + "00" + "01" + "00" + "01" + "010A" + "00")] // a new line as type
-    [InlineData("0102030000" + "00" + "33" + "0161" + "00" + "01" + "00" + "00")] // a reader without a name
+    [InlineData("0102030000" + "00" + "33" + "0161" + "00" + "01" + "00" + "00")] // empty consumer name
     [InlineData("0102030000" + "00" + "34" + "0161" + "00" + "00")] // offset 0
     [InlineData("0102030000" + "00" + "10" + "0161")] // a target name on a command that has none
     public void Rejects_malformed_bytes(string hex) =>

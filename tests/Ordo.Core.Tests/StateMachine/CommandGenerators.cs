@@ -4,12 +4,12 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Random commands within their limits, and random damage.</summary>
+/// <summary>Generates random valid commands, and randomly corrupts bytes.</summary>
 internal static class CommandGenerators
 {
     private const string NameCharacters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._:-";
 
-    /// <summary>For FsCheck: a seed decides about the whole command.</summary>
+    /// <summary>An FsCheck generator that derives each command from a single seed.</summary>
     public static Gen<CommandEnvelope> EnvelopeGenerator { get; } =
         Gen.Choose(0, int.MaxValue).Select(seed => NextEnvelope(new SeededRandom((ulong)seed)));
 
@@ -32,7 +32,10 @@ internal static class CommandGenerators
         return new CommandEnvelope(origin, timeMs, session, command, wallClockMs, principal);
     }
 
-    /// <summary>Some bytes changed, cut or added; sometimes none.</summary>
+    /// <summary>
+    /// Returns a copy with up to three random insertions, deletions, truncations or bit flips. The copy can be
+    /// unchanged.
+    /// </summary>
     public static byte[] CorruptBytes(SeededRandom random, byte[] bytes)
     {
         var corrupted = bytes.ToList();
@@ -202,7 +205,7 @@ internal static class CommandGenerators
     private static byte[] NextBytes(SeededRandom random) =>
         [.. Enumerable.Range(0, random.Next(20)).Select(_ => (byte)random.NextUInt64())];
 
-    /// <summary>1 and above, of any length.</summary>
+    /// <summary>Returns a positive number with a random bit length.</summary>
     private static ulong NextPositiveUInt64(SeededRandom random) => (random.NextUInt64() >> (1 + random.Next(63))) + 1;
 
     private static string NextName(SeededRandom random) =>

@@ -43,15 +43,13 @@ public sealed class IdempotencyKeyTests
     public void Key_is_scoped_to_its_sequence()
     {
         _driver.NextIds("a", key: "k");
-        Assert.Equal(
-            (1, false),
-            (_driver.NextIds("b", key: "k").Ids.FirstId, _driver.NextIds("c", key: "k").IsReplayed)
-        );
-        Assert.Equal(3, _driver.State.IdempotencyKeyCount);
+        var fresh = _driver.NextIds("b", key: "k");
+        Assert.Equal((1, false), (fresh.Ids.FirstId, fresh.IsReplayed));
+        Assert.Equal(2, _driver.State.IdempotencyKeyCount);
     }
 
     [Fact]
-    public void Key_expires_after_exactly_7_days_of_log_time()
+    public void Key_expires_after_exactly_7_days_of_cluster_time()
     {
         var expiresAtMs = _driver.NextIds(key: "k").Ids.KeyExpiresAtMs;
         Assert.Equal(_driver.ClusterTimeMs + (7 * StateMachineDriver.DayMs), expiresAtMs);
@@ -61,7 +59,8 @@ public sealed class IdempotencyKeyTests
         Assert.True(_driver.State.Sequences.TryGetIdempotencyKeyInfo("a", "k", _driver.State.ClusterTimeMs, out _));
 
         _driver.ClusterTimeMs = expiresAtMs;
-        Assert.Equal((2, false), (_driver.NextIds(key: "k").Ids.FirstId, _driver.NextIds().IsReplayed));
+        var fresh = _driver.NextIds(key: "k");
+        Assert.Equal((2, false), (fresh.Ids.FirstId, fresh.IsReplayed));
     }
 
     [Fact]
@@ -152,7 +151,8 @@ public sealed class IdempotencyKeyTests
         _driver.Apply(new CreateSequenceCommand("a"));
 
         Assert.Equal(1, _driver.State.IdempotencyKeyCount);
-        Assert.Equal((1, false), (_driver.NextIds(key: "k").Ids.FirstId, _driver.NextIds("c").IsReplayed));
+        var fresh = _driver.NextIds(key: "k");
+        Assert.Equal((1, false), (fresh.Ids.FirstId, fresh.IsReplayed));
     }
 
     [Fact]
@@ -162,10 +162,8 @@ public sealed class IdempotencyKeyTests
         _driver.Apply(new CreateSequenceCommand("a", StartId: long.MaxValue));
         Assert.Equal(CommandStatus.SequenceExhausted, _driver.NextIds(count: 2, key: "k").Status);
         Assert.Equal(0, _driver.State.IdempotencyKeyCount);
-        Assert.Equal(
-            (long.MaxValue, false),
-            (_driver.NextIds(key: "k").Ids.FirstId, _driver.NextIds(key: "l").IsReplayed)
-        );
+        var fresh = _driver.NextIds(key: "k");
+        Assert.Equal((long.MaxValue, false), (fresh.Ids.FirstId, fresh.IsReplayed));
     }
 
     [Fact]

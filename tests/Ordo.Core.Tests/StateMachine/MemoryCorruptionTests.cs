@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>INVARIANTS 3: one flipped bit in one member's memory is caught within one snapshot.</summary>
+/// <summary>Tests that a flipped bit in a member's memory is detected no later than the next snapshot.</summary>
 public sealed class MemoryCorruptionTests
 {
     [Fact]

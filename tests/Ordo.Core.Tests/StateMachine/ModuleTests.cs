@@ -3,7 +3,9 @@ using Ordo.Simulation;
 
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>A module that the kernel has never heard of gets commands, results, events, reads and snapshots.</summary>
+/// <summary>
+/// Tests that a module can add commands, results, events, reads and a snapshot section without changes to the kernel.
+/// </summary>
 public sealed class ModuleTests
 {
     private static readonly IncrementCounterCommand Increment = new();

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Numbers as people print them: which formats there are, what they give, and that no two numbers look alike.
+/// Tests the validation, formatting and parsing of document numbers, and that different numbers have different text.
 /// </summary>
 public sealed class NumberFormatTests
 {
@@ -21,7 +21,8 @@ public sealed class NumberFormatTests
             { "INV-{yyyy}-{id:00000}", YearlyResetInJuly, "2026-12-31", "INV-2026-00017" },
             { "INV-{yyyy}-{id:00000}", YearlyResetInJuly, "2027-06-30", "INV-2026-00017" },
             { "INV-{yyyy}-{id:00000}", YearlyResetInJuly, "2027-07-01", "INV-2027-00017" },
-            { "INV/{yyyy}-{end:yy}/{id:0000}", YearlyResetInApril, "2027-03-31", "INV/2026-27/0017" }, // As tax laws of India have it.
+            // The Indian fiscal year starts in April.
+            { "INV/{yyyy}-{end:yy}/{id:0000}", YearlyResetInApril, "2027-03-31", "INV/2026-27/0017" },
             { "FY{end:yyyy}-{id}", YearlyResetInJuly, "2026-07-01", "FY2027-17" },
             { "{id}/{end:yy}", YearlyResetInJuly, "2099-12-31", "17/00" },
             { "{yy}{MM}{id:000}", MonthlyReset, "2026-02-03", "2602017" },
@@ -75,7 +76,7 @@ public sealed class NumberFormatTests
     [InlineData("INV-{yyyy}-{id:00000}", "RE-{yyyy}-{id:00000}", false)]
     [InlineData("INV-{yyyy}-{id:00000}", "INV-{yy}-{id:00000}", false)]
     [InlineData("{yyyy}{id:0000}", "{yyyy}{id:00000}", false)]
-    [InlineData("{yy}{id:000000}", "{yyyy}{id:0000}", true)] // 20260001 is both.
+    [InlineData("{yy}{id:000000}", "{yyyy}{id:0000}", true)] // Both formats can produce 20260001.
     [InlineData("{yyyy}{id}", "{id}{yyyy}", true)]
     [InlineData("A{yyyy}-{id}", "A{id}-{yyyy}", true)]
     public void Detects_formats_that_can_collide(string first, string second, bool canCollide)
@@ -91,7 +92,7 @@ public sealed class NumberFormatTests
     }
 
     /// <summary>
-    /// Random formats and numbers: whatever two numbers of different periods or ids there are, their texts differ.
+    /// Checks with random formats that numbers with different periods or IDs never have the same text.
     /// </summary>
     [Fact]
     public void Distinct_numbers_never_format_to_the_same_text()
@@ -115,7 +116,7 @@ public sealed class NumberFormatTests
             var texts = new Dictionary<string, (DateOnly, long)>();
             for (var round = 0; round < 200; round++)
             {
-                // The other format counts from 2050 on.
+                // The second format applies from 2050, unless it could collide with the first.
                 var date = PeriodRule.MinDocumentDate.AddDays(random.Next(36_159));
                 var periodStart = rule.GetPeriodStartDate(date);
                 var format = periodStart.Year < 2050 || first.CanProduceSameTextAs(second) ? first : second;

@@ -4,8 +4,9 @@ using Ordo.Simulation;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// A random stream of commands that meets itself: few names, keys and sessions, retries, old and new boots, time that
-/// creeps, jumps and turns back, so that every branch of the state is taken often.
+/// Generates random commands that often affect each other, because they share a few names, keys and sessions. To reach
+/// every branch of the state machine, it also generates retries, stale and new incarnations, and times that jump
+/// forward and backward.
 /// </summary>
 internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
 {
@@ -17,7 +18,7 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
     private readonly RandomTopicWorkload _topicWorkload = new(seed);
     private long _clusterTimeMs = 1_700_000_000_000;
 
-    /// <summary>Limits that the stream reaches.</summary>
+    /// <summary>Limits that are small enough for the workload to reach.</summary>
     public static StateLimits SmallStateLimits { get; } =
         new()
         {
@@ -78,7 +79,9 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
         return _encodeBuffer.ToArray();
     }
 
-    /// <summary>Tells what came of a command, so that later ones can use the session it opened.</summary>
+    /// <summary>
+    /// Records the result of the last command, so that later commands can use its session or offsets.
+    /// </summary>
     public void ObserveResult(CommandResult result)
     {
         if (result.Payload is OpenedSession opened)
@@ -107,11 +110,11 @@ internal sealed class RandomCommandWorkload(ulong seed, bool topicsOnly = false)
         switch (_random.Next(40))
         {
             case 0:
-                return new Origin(member, incarnation, Math.Max(1, number)); // sent again
+                return new Origin(member, incarnation, Math.Max(1, number)); // a duplicate
             case 1:
                 return new Origin(member, incarnation, number + 2); // a gap
             case 2:
-                return new Origin(member, incarnation + 1, 2); // a boot that does not begin with 1
+                return new Origin(member, incarnation + 1, 2); // an incarnation that does not start at command 1
             case 3 when incarnation > 1:
                 return new Origin(member, incarnation - 1, number + 1); // from before the restart
             case 4:

@@ -3,8 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Random commands on a few topics: small rooms, limits that are reached, checkpoints whose parts come in order or do
-/// not.
+/// Generates random commands for a few topics, with small quotas, tight retention limits, and checkpoint parts that are
+/// sometimes out of order.
 /// </summary>
 internal sealed class RandomTopicWorkload(ulong seed)
 {
@@ -13,7 +13,7 @@ internal sealed class RandomTopicWorkload(ulong seed)
 
     public long NextWallClockMs() => _random.NextInRange(0, 1000);
 
-    /// <summary>Tells what came of a command, so that later ones speak of offsets that there are.</summary>
+    /// <summary>Records the result of a command, so that later commands can refer to existing offsets.</summary>
     public void ObserveResult(Command command, CommandResult result)
     {
         if (command is PublishCommand && result.Status == CommandStatus.Ok)

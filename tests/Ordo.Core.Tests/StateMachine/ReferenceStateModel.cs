@@ -4,8 +4,8 @@ using Ordo.Simulation;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// The state as one would explain it: plain dictionaries, everything looked at afresh with each command, nothing
-/// incremental, nothing lazy. The real one must answer just the same.
+/// A simple reference implementation of the state machine. It uses plain dictionaries and rescans them for every
+/// command. The real state machine must return the same results.
 /// </summary>
 internal sealed class ReferenceStateModel(StateLimits limits)
 {
@@ -16,7 +16,7 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
     public Dictionary<string, ModelSequence> Sequences { get; } = [];
 
-    /// <summary>The removed names and the ids that would have come next, in the order of removal.</summary>
+    /// <summary>The removed names and the IDs that would have come next, in the order of removal.</summary>
     public List<(string Name, long NextId)> RemovedSequenceTombstones { get; } = [];
 
     public ReferenceTopicTableModel Topics { get; } = new(limits);
@@ -331,10 +331,10 @@ internal sealed class ReferenceStateModel(StateLimits limits)
 
         public required long IdempotencyKeyRetentionMs { get; set; }
 
-        /// <summary>When the key that came last expires.</summary>
+        /// <summary>The expiry time of the most recently added idempotency key.</summary>
         public long LastIdempotencyKeyExpiryMs { get; set; }
 
-        /// <summary>Wider than an id, so that the end needs no care.</summary>
+        /// <summary>The last issued ID. It has 128 bits so that the arithmetic cannot overflow.</summary>
         public required Int128 LastId { get; set; }
 
         public Dictionary<string, (NextIdsCommand Request, CommandResult Response)> ResponsesByIdempotencyKey { get; } =

@@ -16,7 +16,7 @@ public sealed class ReferenceStateModelTests
             RunWorkloadAndCompareWithModel(new RandomCommandWorkload(seed, topicsOnly: true), seed, seen);
         }
 
-        // The streams are worth something only if they come everywhere.
+        // Check that the workloads have covered every outcome, status and quota.
         Assert.All(Enum.GetValues<ApplyOutcome>(), outcome => Assert.Contains(seen, entry => entry.Outcome == outcome));
         Assert.All(Enum.GetValues<CommandStatus>().Where(status => !IsOutsideModel(status)), status =>
             Assert.Contains(seen, entry => entry.Result.Status == status)
@@ -27,7 +27,9 @@ public sealed class ReferenceStateModelTests
         );
     }
 
-    /// <summary>The model has no users, restores or registers, and its commands are small and carry no topic IDs.</summary>
+    /// <summary>
+    /// The model has no users, restores or registers, and its commands are small and carry no topic IDs.
+    /// </summary>
     private static bool IsOutsideModel(CommandStatus status) =>
         status
             is CommandStatus.Unauthenticated
@@ -57,7 +59,7 @@ public sealed class ReferenceStateModelTests
             var context = $"seed {seed}, step {step}: {envelope}";
             Assert.True(
                 expected == (applied.Outcome, applied.Result),
-                $"{context} gave {applied}, the model says {expected}"
+                $"{context} returned {applied}, but the model returned {expected}"
             );
             Assert.True((model.Position, model.ClusterTimeMs) == (state.Position, state.ClusterTimeMs), context);
             Assert.True(
@@ -65,10 +67,11 @@ public sealed class ReferenceStateModelTests
                     || applied.Outcome != ApplyOutcome.Applied
                     || applied.Result.Status is CommandStatus.SessionNotFound or CommandStatus.FeatureLevelTooLow
                     || applied.Result.Status == precheckStatus,
-                $"{context} should be refused as {precheckStatus} and gave {applied}"
+                $"{context} was rejected by the precheck as {precheckStatus}, but returned {applied}"
             );
             CompareReads(state, model, workload, context);
-            if (envelope.Command is TopicCommand or SetQuotasCommand || step % 16 == 0) // The others touch no topic, but for a message whose time is over.
+            // Other commands affect topics only by expiring messages, so an occasional comparison is enough.
+            if (envelope.Command is TopicCommand or SetQuotasCommand || step % 16 == 0)
             {
                 var (actualTopics, expectedTopics) = (
                     ReferenceTopicTableModel.FormatActualTopics(state.Topics),
@@ -78,7 +81,7 @@ public sealed class ReferenceStateModelTests
                     actualTopics == expectedTopics,
                     actualTopics == expectedTopics
                         ? null
-                        : $"{context}:\n{actualTopics}the model says\n{expectedTopics}"
+                        : $"{context}:\n{actualTopics}but the model has\n{expectedTopics}"
                 );
             }
 
@@ -114,7 +117,7 @@ public sealed class ReferenceStateModelTests
         Assert.True(model.FindIdempotencyKeyInfo(name, key) == foundKey, $"{context}: key {name}/{key} is {foundKey}");
         Assert.True(
             model.FindStoredSessionResult(session, number) == foundResponse,
-            $"{context}: answer {session}/{number} is {foundResponse}"
+            $"{context}: stored response {session}/{number} is {foundResponse}"
         );
 
         var expected = model

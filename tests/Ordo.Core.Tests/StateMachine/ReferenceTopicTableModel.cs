@@ -4,7 +4,7 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Topics as one would explain them: plain lists, everything counted afresh. The other half of <see cref="ReferenceStateModel"/>.
+/// Implements topics for <see cref="ReferenceStateModel"/>. It uses plain lists and recomputes every size.
 /// </summary>
 internal sealed class ReferenceTopicTableModel(StateLimits limits)
 {
@@ -16,7 +16,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 
     private long TotalSizeBytes => _topics.Values.Sum(topic => topic.SizeBytes);
 
-    /// <summary>All that readers see, as text.</summary>
+    /// <summary>Formats all topic state that is visible to clients.</summary>
     public override string ToString() =>
         string.Concat(
             _topics.Select(entry =>
@@ -34,7 +34,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
             )
         );
 
-    /// <summary>The same of the real topics.</summary>
+    /// <summary>Formats the real topics in the same way as the model, for comparison.</summary>
     public static string FormatActualTopics(ITopicsView topics) =>
         string.Concat(
             topics
@@ -233,7 +233,10 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
         return response;
     }
 
-    /// <summary>The longest that the messages can be must fit, without what the limits let go for them.</summary>
+    /// <summary>
+    /// Frees space for a publish, and returns whether it fits the quota. The required space is the maximum encoded size
+    /// of the new messages, minus the size of the messages that retention trims as a result.
+    /// </summary>
     private bool TryTrimMessagesToFitQuota(ModelTopic? topic, PublishCommand publish, long quotaBytes, long timeMs)
     {
         var bytes = publish.Messages.Sum(message => message.ContentType.Length + message.Data.Length + 2);
@@ -388,7 +391,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 
         public void TrimMessages(long timeMs) => Messages.RemoveRange(0, CountMessagesToTrim(0, 0, timeMs));
 
-        /// <summary>How many go when so much is added.</summary>
+        /// <summary>Returns how many messages retention trims if the given messages and bytes are added.</summary>
         public int CountMessagesToTrim(int addedCount, long addedBytes, long timeMs)
         {
             var trimCount = 0;
@@ -526,7 +529,7 @@ internal sealed class ReferenceTopicTableModel(StateLimits limits)
 
 internal static class CommandExtensions
 {
-    /// <summary>Whether two commands ask for the same. Their records cannot tell, since some hold lists.</summary>
+    /// <summary>Compares two commands by their encoding, because record equality compares lists by reference.</summary>
     public static bool HasSameEncodedBodyAs(this Command command, Command other) =>
         EncodeBody(command).AsSpan().SequenceEqual(EncodeBody(other));
 

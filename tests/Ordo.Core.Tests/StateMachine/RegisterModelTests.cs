@@ -3,8 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Next, retry, void, archive, close and restart in every order, against a simple model: a list of all numbers ever
-/// given.
+/// Issues, retries, voids and archives numbers, closes periods and restarts in random order. The results are compared
+/// with a model that lists every issued number.
 /// </summary>
 public sealed class RegisterModelTests
 {
@@ -31,7 +31,9 @@ public sealed class RegisterModelTests
     {
         private readonly List<IssuedNumber> _issuedNumbers = [];
         private readonly HashSet<int> _closedYears = [];
-        private readonly Dictionary<int, DateOnly> _lastDocumentDateByYear = []; // What the predecessor of the next number of a year is dated.
+
+        // The earliest date that the next number of each year can have in a chronological register.
+        private readonly Dictionary<int, DateOnly> _lastDocumentDateByYear = [];
         private readonly bool _isChronological = random.NextBool(0.5);
         private StateMachineDriver _driver = new();
 
@@ -165,11 +167,13 @@ public sealed class RegisterModelTests
                 _lastDocumentDateByYear[number.PeriodStartYear] =
                     predecessor is null ? default
                     : predecessor.ArchiveMarker is null ? predecessor.DocumentDate
-                    : _lastDocumentDateByYear[number.PeriodStartYear]; // An archive is not opened for it.
+                    : _lastDocumentDateByYear[number.PeriodStartYear]; // The register no longer has archived dates.
             }
         }
 
-        /// <summary>Reads the register, lets something happen, and has removed what was read.</summary>
+        /// <summary>
+        /// Exports the register, applies up to two other commands, and then archives the exported numbers.
+        /// </summary>
         private void ArchiveNumbersAndVerify()
         {
             var (position, exported) = (
@@ -199,7 +203,8 @@ public sealed class RegisterModelTests
                 var number in _issuedNumbers.Where(number => !changed && exported.ContainsKey(number.FormattedNumber))
             )
             {
-                Assert.Equal(number.VoidReason, exported[number.FormattedNumber].VoidReason); // Nothing is lost: the archive has it.
+                // The export must have the final state of every number that is removed.
+                Assert.Equal(number.VoidReason, exported[number.FormattedNumber].VoidReason);
                 number.ArchiveMarker = "written";
             }
         }

@@ -1,6 +1,8 @@
 namespace Ordo.StateMachine.Tests;
 
-/// <summary>Numbers of documents: each in the period of its date, and every one accounted for.</summary>
+/// <summary>
+/// Tests that a register issues each number in the period of its date, and accounts for every number.
+/// </summary>
 public sealed class RegisterTests
 {
     private static readonly DateOnly NewYearsEve = new(2026, 12, 31);
@@ -60,7 +62,8 @@ public sealed class RegisterTests
         Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve, "receipts").Ids.Template!.DocumentDate);
         Assert.Equal(NewYearsEve, IssueNumbers(NewYearsEve.AddDays(-3), "receipts").Ids.Template!.DocumentDate);
         Assert.Equal(NewYearsDay, IssueNumbers(NewYearsDay, "receipts").Ids.Template!.DocumentDate);
-        Assert.Equal("INV-2026-00003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts"))); // Its predecessor is of the same year.
+        // Dates are ordered only within a period, so the number from 2027 does not affect this one.
+        Assert.Equal("INV-2026-00003", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve.AddDays(-3), "receipts")));
         Assert.Equal(NewYearsEve.AddDays(-3), IssueNumbers(NewYearsEve.AddDays(-3)).Ids.Template!.DocumentDate);
     }
 
@@ -75,7 +78,7 @@ public sealed class RegisterTests
             (CommandStatus.PeriodClosed, 5000),
             (rejected.Status, rejected.GetPayload<ClosedPeriod>().ClosedAtMs)
         );
-        Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "before").Status); // It has its number.
+        Assert.Equal(CommandStatus.Ok, IssueNumbers(NewYearsEve, key: "before").Status); // A retry still succeeds.
         Assert.Equal("INV-2027-00001", FormatFirstIssuedNumber(IssueNumbers(NewYearsDay)));
         _driver.Apply(new ClosePeriodCommand("invoices", "2026", IsClosed: false));
         Assert.Equal("INV-2026-00002", FormatFirstIssuedNumber(IssueNumbers(NewYearsEve)));
@@ -321,7 +324,8 @@ public sealed class RegisterTests
             CommandStatus.FormattedNumberRequired,
             restored.Apply(new ReleaseFenceCommand("invoices", LastUsedId: 4)).Status
         );
-        restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 10)); // Nobody wants numbers to be left out of a register.
+        // Skipping IDs does not release a register, because a register must not have gaps.
+        restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 10));
         Assert.Equal(
             CommandStatus.FencedAfterRestore,
             restored.Apply(new IssueNumbersCommand("invoices", NewYearsEve)).Status

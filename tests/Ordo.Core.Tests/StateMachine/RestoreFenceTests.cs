@@ -219,7 +219,8 @@ public sealed class RestoreFenceTests
     public void Release_without_a_last_number_does_not_lift_an_inherited_fence(string name, long skipCount)
     {
         BackUpAndRestoreState();
-        ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true }); // Only its known periods stay fenced.
+        // Only the register's known periods stay fenced.
+        ApplyAndReloadFromSnapshot(new ReleaseFenceCommand("inv") { AllowNewNamesOrPeriods = true });
         BackUpAndRestoreState();
         Assert.Equal(
             CommandStatus.LastNumberRequired,

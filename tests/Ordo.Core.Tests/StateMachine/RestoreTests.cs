@@ -1,7 +1,7 @@
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// A state that begins again as another cluster's: nothing that was given since the backup may be given once more.
+/// Tests restoring a backup into a new cluster. IDs that were issued after the backup must not be issued again.
 /// </summary>
 public sealed class RestoreTests
 {
@@ -29,14 +29,14 @@ public sealed class RestoreTests
             CommandStatus.FencedAfterRestore,
             restored.NextIds("new since the backup".Replace(' ', '.')).Status
         );
-        Assert.Equal(1, restored.NextIds("b", key: "k").Ids.FirstId); // What the backup knows is answered again.
+        Assert.Equal(1, restored.NextIds("b", key: "k").Ids.FirstId); // A result in the backup is still replayed.
 
         Assert.Equal(CommandStatus.Ok, restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)).Status);
         Assert.Equal(501, restored.NextIds("a").Ids.FirstId);
-        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)); // Saying it twice skips nothing,
+        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 500)); // Repeating a release skips no IDs.
         restored.Apply(new ReleaseFenceCommand("a", SkipIdCount: 500));
         Assert.Equal(502, restored.NextIds("a").Ids.FirstId);
-        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 900)); // and saying it better counts.
+        restored.Apply(new ReleaseFenceCommand("a", LastUsedId: 900)); // A higher last ID takes effect.
         Assert.Equal(901, restored.NextIds("a").Ids.FirstId);
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("b").Status);
     }
@@ -69,7 +69,7 @@ public sealed class RestoreTests
         restored.Apply(new ReleaseFenceCommand("", SkipIdCount: 100));
         Assert.Equal((11, 102), (restored.NextIds("a").Ids.FirstId, restored.NextIds("b").Ids.FirstId));
 
-        // Of a name that the backup does not know nobody has said how many ids it has given.
+        // A name that is missing from the backup stays fenced, because its last ID is unknown.
         Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds("c").Status);
         restored.Apply(new ReleaseFenceCommand(""));
         Assert.Equal(1, restored.NextIds("c").Ids.FirstId);
@@ -92,8 +92,7 @@ public sealed class RestoreTests
     }
 
     /// <summary>
-    /// Whatever was given since the backup, to whom the backup knows or not: with the last ids in use nothing is given
-    /// twice.
+    /// Checks that a release with the last used ID prevents duplicates, whether or not the backup has the sequence.
     /// </summary>
     [Fact]
     public void No_ID_is_issued_twice_after_restoring_a_stale_backup()
@@ -113,7 +112,7 @@ public sealed class RestoreTests
             {
                 Assert.Equal(CommandStatus.FencedAfterRestore, restored.NextIds(name).Status);
                 restored.Apply(new ReleaseFenceCommand(name, lastUsedId));
-                Assert.True(restored.NextIds(name).Ids.FirstId > lastUsedId, $"{name} gives an id twice, seed {seed}.");
+                Assert.True(restored.NextIds(name).Ids.FirstId > lastUsedId, $"Seed {seed}: {name} reissued an ID.");
             }
 
             void IssueRandomIds(StateMachineDriver target, int requestCount)

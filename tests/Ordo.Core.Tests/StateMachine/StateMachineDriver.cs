@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Feeds a state like one member does: it numbers the commands, stamps them, and checks that each is applied.
+/// Applies commands to a state as a member would. It gives each command an origin and a time, and asserts that the
+/// command is not dropped.
 /// </summary>
 internal sealed class StateMachineDriver(OrdoState state)
 {
@@ -101,7 +102,7 @@ internal sealed class StateMachineDriver(OrdoState state)
     public SequenceState GetSequence(string name = "a") => State.Sequences.TryGet(name, out var info) ? info : default;
 }
 
-/// <summary>Images as one array of bytes.</summary>
+/// <summary>Converts states to and from snapshots that are held in a single byte array.</summary>
 internal static class SnapshotHelpers
 {
     public static byte[] ToSnapshotBytes(this OrdoState state) => state.CreateSnapshot().ToBytes();
@@ -131,8 +132,8 @@ internal static class SnapshotHelpers
 internal static class StateInspectionExtensions
 {
     /// <summary>
-    /// A sum over all that a state holds besides its clock and what was applied of each member: a refusal leaves it as
-    /// it was.
+    /// Computes the content hash without the position, cluster time, result hash and last command of member 1. Those
+    /// change with every command, whereas a rejected command leaves the rest unchanged.
     /// </summary>
     public static ulong ComputeHashExcludingApplyProgress(this OrdoState state)
     {
@@ -147,7 +148,7 @@ internal static class StateInspectionExtensions
         return state.Hash.ContentHash - progressHash.Value;
     }
 
-    /// <summary>What a session keeps under one of its numbers.</summary>
+    /// <summary>Looks up the result that a session has stored for a request number.</summary>
     public static bool TryGetStoredSessionResult(
         this OrdoState state,
         ulong sessionRequestId,

@@ -4,15 +4,15 @@ using System.Runtime.InteropServices;
 namespace Ordo.StateMachine.Tests;
 
 /// <summary>
-/// Finds every record that a state holds in memory, by walking all objects that can be reached from it: so a feature
-/// that comes later is covered without a word here. Each can have one bit flipped, as broken memory does.
+/// Simulates memory corruption by flipping bits in the records of a state. It finds the records by reflection, so it
+/// also covers the records of new features.
 /// </summary>
 internal static class StateRecordBitFlipper
 {
     private const BindingFlags InstanceFieldBindingFlags =
         BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
 
-    /// <summary>What flips a bit, chosen by a number, in each record found; with the record's type.</summary>
+    /// <summary>Returns the type of each record, and an action that flips the bit that its argument selects.</summary>
     public static List<(Type Type, Action<int> FlipBit)> FindFlippableRecords(OrdoState state)
     {
         var found = new List<(Type, Action<int>)>();
@@ -65,7 +65,7 @@ internal static class StateRecordBitFlipper
             case null:
             case LastAppliedCommandRow { Member.IsNone: true }
             or VoidedNumberRow { RegisterName: null }
-            or NumberFormatRow { RegisterName: null }: // Room in a list.
+            or NumberFormatRow { RegisterName: null }: // These are unused slots of a collection.
                 break;
             case IStateRecord record:
                 found.Add((record.GetType(), bit => setValue(FlipBitInField(record, bit))));
@@ -89,7 +89,8 @@ internal static class StateRecordBitFlipper
     }
 
     /// <summary>
-    /// What a topic holds besides its row and its keys: it is kept as bytes and numbers, whose types tell nothing.
+    /// Finds the messages, consumers, skipped offsets and checkpoints of a topic. They are stored as plain bytes and
+    /// numbers, so the reflection walk cannot recognize them by type.
     /// </summary>
     private static IEnumerable<(Type, Action<int>)> FindFlippableRecordsInTopic(Topic topic)
     {
@@ -170,7 +171,7 @@ internal static class StateRecordBitFlipper
             DateOnly day => DateOnly.FromDayNumber(day.DayNumber ^ (1 << (bit % 20))),
             PeriodRule rule => rule with { YearStartMonthDay = rule.YearStartMonthDay ^ (1 << (bit % 20)) },
             _ => throw new InvalidOperationException(
-                $"A record has a field of type {value.GetType()}, which this test must learn to flip."
+                $"Cannot flip a bit in a field of type {value.GetType()}. Add a case to {nameof(FlipBitInValue)}."
             ),
         };
 

@@ -47,16 +47,16 @@ public sealed class StateSnapshotTests
                     );
                     Assert.True(
                         snapshot.AsSpan().SequenceEqual(restored.ToSnapshotBytes()),
-                        $"seed {seed}, step {step}: other bytes"
+                        $"seed {seed}, step {step}: the snapshots differ"
                     );
                 }
 
                 var bytes = workload.NextEncodedCommand();
                 var applied = original.Apply(bytes);
-                Assert.True(applied == restored.Apply(bytes), $"seed {seed}, step {step}: another result");
+                Assert.True(applied == restored.Apply(bytes), $"seed {seed}, step {step}: the results differ");
                 Assert.True(
                     SummarizeState(original) == SummarizeState(restored),
-                    $"seed {seed}, step {step}: another state"
+                    $"seed {seed}, step {step}: the states differ"
                 );
                 workload.ObserveResult(applied.Result);
             }
@@ -350,7 +350,9 @@ public sealed class StateSnapshotTests
             state.Topics.TotalSizeBytes
         );
 
-    /// <summary>A state with something of everything.</summary>
+    /// <summary>
+    /// Creates a state with sequences, keys, sessions, stored responses, a checkpoint and a consumer.
+    /// </summary>
     private static OrdoState CreatePopulatedState(ulong seed)
     {
         var workload = new RandomCommandWorkload(seed);

@@ -4,7 +4,8 @@ namespace Ordo.StateMachine.Tests;
 
 public sealed class TopicCheckpointTests
 {
-    private const int MessageHeaderSlackBytes = 23; // The quota check assumes the longest header. This makes up the difference.
+    // The quota check assumes the longest message header, which is this much longer than the actual one.
+    private const int MessageHeaderSlackBytes = 23;
 
     private readonly TopicDriver _topicDriver = new();
 
@@ -79,7 +80,7 @@ public sealed class TopicCheckpointTests
         Assert.Equal(CommandStatus.MessageNotFound, _topicDriver.SaveCheckpoint(4));
         Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2));
         var bytes = _topicDriver.TopicDescription.SizeBytes;
-        Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2)); // Sent again by somebody who did not see the answer.
+        Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(2)); // A client retries after a lost response.
         Assert.Equal(CommandStatus.CheckpointOutdated, _topicDriver.SaveCheckpoint(1));
         Assert.Equal(bytes, _topicDriver.TopicDescription.SizeBytes);
         Assert.Equal(CommandStatus.Ok, _topicDriver.SaveCheckpoint(3));

@@ -580,7 +580,7 @@ public sealed class TopicTests
     }
 }
 
-/// <summary>A state at the level of topics, and short words for what is done to the topic <c>t</c>.</summary>
+/// <summary>Wraps a state with helpers for topic commands. The helpers use the topic <c>t</c> by default.</summary>
 internal sealed class TopicDriver
 {
     private ulong _lastCheckpointUploadId;
@@ -603,7 +603,7 @@ internal sealed class TopicDriver
 
     public CommandResult Apply(Command command) => StateMachineDriver.Apply(command);
 
-    /// <summary>Applies what must change nothing, and gives its status.</summary>
+    /// <summary>Applies a command, asserts that it changed no data, and returns its status.</summary>
     public CommandStatus ApplyExpectingNoChange(Command command) => GetResultExpectingNoChange(command).Status;
 
     public CommandResult GetResultExpectingNoChange(Command command)
@@ -655,7 +655,7 @@ internal sealed class TopicDriver
 
     public TopicPage? ReadPage(long offset) => State.Topics.ReadPage("t", new TopicCursor(0, offset));
 
-    /// <summary>All messages that are kept, each behind its offset.</summary>
+    /// <summary>Formats each retained message as its offset and its text, followed by '!' if it is skipped.</summary>
     public string FormatRetainedMessages(string topic = "t") =>
         string.Join(
             ' ',

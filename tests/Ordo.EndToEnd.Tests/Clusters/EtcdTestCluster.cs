@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>The distribution's etcd, as a team runs it already: one server, or some that agree.</summary>
+/// <summary>A cluster of one or more servers that run the installed etcd.</summary>
 internal sealed class EtcdTestCluster : IAsyncDisposable
 {
     private const int PortsPerServer = 2;
@@ -30,7 +30,6 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         _basePort = TestPortAllocator.AllocateTcpRange(PortsPerServer * serverCount);
     }
 
-    /// <summary>Where clients reach them.</summary>
     public string CommaSeparatedClientEndpoints =>
         string.Join(
             ',',
@@ -39,13 +38,13 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
                 .Select(server => _usesTls ? GetListenClientUrl(server) : GetListenClientAddress(server))
         );
 
-    /// <summary>The certificate that the servers show, and want to see; its key is beside it.</summary>
+    /// <summary>The certificate that the servers present and also require from clients.</summary>
     public string CertificatePath => Path.Combine(_folder.Path, "certificate.pem");
 
     public string PrivateKeyPath => Path.Combine(_folder.Path, "key.pem");
 
-    /// <summary>Starts so many servers; skips the test where there is no etcd.</summary>
-    /// <param name="isSecure">Whether they speak TLS, and only to who shows their own certificate.</param>
+    /// <summary>Starts the servers. etcd is a <see cref="Prerequisite"/> of the test.</summary>
+    /// <param name="isSecure">Whether the servers require mutual TLS.</param>
     /// <param name="quotaBytes">The storage quota of each server, or 0 for the default of etcd.</param>
     public static async Task<EtcdTestCluster> StartAsync(
         int serverCount = 1,
@@ -64,8 +63,8 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         return etcd;
     }
 
-    /// <summary>Has the members of a cluster that is not started yet use it.</summary>
-    /// <param name="settings">More of the section <c>etcd</c>.</param>
+    /// <summary>Configures an Ordo cluster to use this etcd from its next start.</summary>
+    /// <param name="settings">Additional settings for the <c>etcd</c> section.</param>
     public void ConfigureAsOrdoBackend(OrdoServeCluster cluster, params (string Key, JsonNode Value)[] settings)
     {
         var path = Path.Combine(cluster.WorkingDirectory, "ordo.json");
@@ -79,7 +78,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         File.WriteAllText(path, file.ToJsonString());
     }
 
-    /// <summary>Runs <c>etcdctl</c>, again when it has met an election, and gives what it printed.</summary>
+    /// <summary>Runs <c>etcdctl</c> and returns its output. Retries on failure, such as during an election.</summary>
     public async Task<IReadOnlyList<string>> RunEtcdctlWithRetryAsync(params string[] arguments)
     {
         ProcessResult? result = null;
@@ -96,8 +95,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
     }
 
     /// <summary>
-    /// From now on it wants a user and a password. One may do everything, the other what a cluster needs below its
-    /// prefix.
+    /// Enables password authentication with a root user and a user that can read and write only under the prefix.
     /// </summary>
     public async Task CreateUsersAndEnableAuthAsync(string rootUser, string clusterUser, string prefix)
     {
@@ -134,7 +132,6 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         );
     }
 
-    /// <summary>The newest revision.</summary>
     public async Task<long> GetLatestRevisionAsync() =>
         JsonDocument
             .Parse((await RunEtcdctlWithRetryAsync("get", "x", "-w", "json"))[0])
@@ -143,7 +140,8 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
             .GetInt64();
 
     /// <summary>
-    /// Whether the log of the cluster below <c>ordo/</c> has lost its beginning: a floor was set, and no key is older.
+    /// Returns whether the log under <c>ordo/</c> has been trimmed, which means that its floor has advanced and no key
+    /// is older than the floor.
     /// </summary>
     public async Task<bool> IsOrdoLogTrimmedAsync()
     {
@@ -223,7 +221,7 @@ internal sealed class EtcdTestCluster : IAsyncDisposable
         );
     }
 
-    /// <summary>Sets the only server back to a snapshot that <c>snapshot save</c> made.</summary>
+    /// <summary>Restores a single-server cluster from a file written by <c>snapshot save</c>.</summary>
     public async Task RestartFromSnapshotAsync(string snapshot)
     {
         await KillServerAsync(0);

@@ -4,25 +4,25 @@ using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>An answer of the REST face.</summary>
+/// <summary>A response from the REST API.</summary>
 internal sealed record MemberHttpResponse(HttpStatusCode StatusCode, string Body)
 {
     /// <summary>The body as JSON.</summary>
     public JsonElement BodyJson => JsonDocument.Parse(Body).RootElement;
 
-    /// <summary>The first id, of an answer that must be a success.</summary>
+    /// <summary>The first issued ID. Throws if the request failed.</summary>
     public long FirstIssuedId =>
         StatusCode == HttpStatusCode.OK
             ? BodyJson.GetProperty("first").GetInt64()
             : throw new InvalidOperationException($"{(int)StatusCode} {Body}");
 
     /// <summary>
-    /// Whether the request was not done, or nobody knows whether it was: it is to be sent again with the same key.
+    /// Whether the cluster was unavailable or the outcome is unknown. Retry with the same idempotency key.
     /// </summary>
     public bool IsRetryable => StatusCode is HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout;
 }
 
-/// <summary>One member's REST face, over connections of its own.</summary>
+/// <summary>A client for one member's REST API, with its own connection pool.</summary>
 internal sealed class MemberHttpClient(int id, string address) : IDisposable
 {
     private readonly HttpClient _http = new(
@@ -33,19 +33,16 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         Timeout = TimeSpan.FromSeconds(15),
     };
 
-    /// <summary>The member's number.</summary>
     public int MemberId { get; } = id;
 
-    /// <summary>Its host and API port.</summary>
+    /// <summary>The API address as <c>host:port</c>.</summary>
     public string ApiAddress { get; } = address;
 
-    /// <summary>Its API port.</summary>
     public int ApiPort => _http.BaseAddress!.Port;
 
-    /// <summary>Its peer port.</summary>
     public int PeerPort => ApiPort + 2;
 
-    /// <summary>Sends a request; null when the connection could not be made or broke.</summary>
+    /// <summary>Sends a request. Returns null if the connection fails or the request times out.</summary>
     public async Task<MemberHttpResponse?> TrySendAsync(
         HttpMethod method,
         string path,
@@ -71,7 +68,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         }
     }
 
-    /// <summary>Sends a request that must be answered.</summary>
+    /// <summary>Sends a request. Throws if there is no response.</summary>
     public async Task<MemberHttpResponse> SendAsync(
         HttpMethod method,
         string path,
@@ -80,7 +77,7 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
         await TrySendAsync(method, path, headers)
         ?? throw new InvalidOperationException($"Member {MemberId} did not answer {method} {path}.");
 
-    /// <summary>Asks for the next ids.</summary>
+    /// <summary>Requests IDs. Returns null if there is no response.</summary>
     public Task<MemberHttpResponse?> TryNextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
         TrySendAsync(
             HttpMethod.Post,
@@ -88,22 +85,20 @@ internal sealed class MemberHttpClient(int id, string address) : IDisposable
             idempotencyKey is null ? [] : [("Idempotency-Key", idempotencyKey)]
         );
 
-    /// <summary>Asks for the next ids, and must get an answer.</summary>
+    /// <summary>Requests IDs. Throws if there is no response.</summary>
     public async Task<MemberHttpResponse> NextIdsAsync(string sequence, string? idempotencyKey = null, int count = 1) =>
         await TryNextIdsAsync(sequence, idempotencyKey, count)
         ?? throw new InvalidOperationException($"Member {MemberId} did not answer.");
 
-    /// <summary>
-    /// Whether it says that it is ready: it knows a leader and has caught up with what was committed.
-    /// </summary>
+    /// <summary>Returns whether the member's readiness check succeeds.</summary>
     public async Task<bool> IsReadyAsync() =>
         await TrySendAsync(HttpMethod.Get, "health/ready") is { StatusCode: HttpStatusCode.OK };
 
-    /// <summary>The number of the leader, as soon as one of the members says so of itself.</summary>
+    /// <summary>Waits until a member reports that it is the leader, and returns its ID.</summary>
     public static async Task<int> WaitForLeaderIdAsync(IReadOnlyList<MemberHttpClient> members)
     {
         MemberHttpClient? leader = null;
-        await Eventually.TrueAsync("a leader", async () =>
+        await Eventually.TrueAsync("a leader is elected", async () =>
         {
             var isLeader = await Task.WhenAll(members.Select(member => member.IsLeaderAsync()));
             leader = members.Zip(isLeader).FirstOrDefault(member => member.Second).First;

@@ -1,15 +1,12 @@
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>
-/// The program <c>ordo</c> of an earlier commit: built for the first test that needs it, and kept below
-/// <c>artifacts</c>.
-/// </summary>
+/// <summary>Builds <c>ordo</c> from an earlier commit on first use, and caches it under <c>artifacts</c>.</summary>
 internal static class OlderVersionBuild
 {
     /// <summary>The commit to upgrade from. It must use the current storage and peer formats.</summary>
     private const string BaselineCommit = "4be3762249c2ad64de4366f89d53117ff13bc6dd";
 
-    /// <summary>The program; skips the test where the repository lacks the commit.</summary>
+    /// <summary>Returns the executable's path. The commit is a <see cref="Prerequisite"/> of the test.</summary>
     public static async Task<string> GetOrBuildExecutableAsync()
     {
         var folder = Path.Combine(Repository.Root, "artifacts", "earlier", BaselineCommit);
@@ -22,7 +19,7 @@ internal static class OlderVersionBuild
     }
 
     /// <summary>
-    /// The folder gets its name once all is in it: a build that was broken off is not taken for a whole one.
+    /// Builds into a staging directory and then renames it, so that an interrupted build is never cached.
     /// </summary>
     private static async Task BuildOldCommitAsync(string folder)
     {
@@ -37,7 +34,8 @@ internal static class OlderVersionBuild
             await TryRunProgramAsync(source.Path, "tar", "-xf", archive, "--exclude=systems"),
             "The sources cannot be unpacked."
         );
-        string[] fastBuildOptions = ["-p:RunAnalyzers=false", "-nodeReuse:false"]; // Nodes that stay would hold the output open.
+        // MSBuild nodes that outlive the build would keep its output open.
+        string[] fastBuildOptions = ["-p:RunAnalyzers=false", "-nodeReuse:false"];
         Assert.True(
             await TryRunProgramAsync(
                 source.Path,

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 namespace Ordo.EndToEnd.Tests.Clusters;
 
 /// <summary>
-/// A cluster whose members are started one by one with <c>ordo serve --bootstrap</c>, under an own <c>ordo.json</c>.
+/// A cluster whose members are separate <c>ordo serve --bootstrap</c> processes that share an <c>ordo.json</c>.
 /// </summary>
 internal sealed class OrdoServeCluster : IAsyncDisposable
 {
@@ -43,7 +43,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         File.WriteAllText(ConfigPath, JsonSerializer.Serialize(file));
     }
 
-    /// <summary>The members, by number.</summary>
+    /// <summary>One client per member, ordered by member ID.</summary>
     public IReadOnlyList<MemberHttpClient> MemberClients { get; }
 
     /// <summary>The folder that holds <c>ordo.json</c> and the data.</summary>
@@ -52,9 +52,8 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
     private string ConfigPath => Path.Combine(_folder.Path, "ordo.json");
 
     /// <summary>
-    /// Starts all members of a new cluster, with that section of the configuration, and waits until they are ready.
-    /// What is to be done to its folders before is done by <paramref name="prepare"/>; only the first ones are started
-    /// when there is a number of them.
+    /// Starts a new cluster and waits until the started members are ready. <paramref name="prepare"/> runs before any
+    /// member starts. If <paramref name="membersToStart"/> is set, only that many members start.
     /// </summary>
     public static Task<OrdoServeCluster> StartAsync(
         int members,
@@ -103,13 +102,11 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         File.WriteAllText(ConfigPath, file.ToJsonString());
     }
 
-    /// <summary>The member of a number.</summary>
     public MemberHttpClient GetMemberClient(int id) => MemberClients[id - 1];
 
-    /// <summary>Where a member's data is.</summary>
     public string GetDataDirectory(int member) => Path.Combine(_folder.Path, $"member-{member}");
 
-    /// <summary>Gives a member that was never started a disk of its own, of a few MiB.</summary>
+    /// <summary>Mounts a small file system as a member's data directory. Call this before its first start.</summary>
     public TmpfsDisk MountSmallDisk(int member, int mebibytes)
     {
         var disk = TmpfsDisk.MountAt(GetDataDirectory(member), mebibytes);
@@ -117,16 +114,14 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
         return disk;
     }
 
-    /// <summary>The process of a member.</summary>
     public TestChildProcess GetMemberProcess(int member) => _processesByMemberId[member];
 
-    /// <summary>What a member's process printed so far on standard error.</summary>
     public IReadOnlyList<string> GetMemberStderrLines(int member) => _processesByMemberId[member].ErrorLines;
 
-    /// <summary>Has a member run another <c>ordo</c> from its next start on.</summary>
+    /// <summary>Sets the executable that a member uses from its next start.</summary>
     public void SetMemberExecutable(string executable, int member) => _executablePathsByMember[member] = executable;
 
-    /// <summary>Starts a member that does not run.</summary>
+    /// <summary>Starts a member that is not running.</summary>
     public TestChildProcess StartMember(int id, bool bootstrap = true) =>
         _processesByMemberId[id] = TestChildProcess.Start(
             _folder.Path,
@@ -141,10 +136,10 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             ]
         );
 
-    /// <summary>Kills a member's process, as a crash does.</summary>
+    /// <summary>Kills a member's process to simulate a crash.</summary>
     public Task KillMemberAsync(int member) => _processesByMemberId[member].DisposeAsync().AsTask();
 
-    /// <summary>Waits until all members, or some of them, are ready.</summary>
+    /// <summary>Waits until the given members are ready, or all members if none are given.</summary>
     public async Task WaitUntilReadyAsync(params IReadOnlyList<int> members)
     {
         foreach (var member in MemberClients.Where(member => members.Count == 0 || members.Contains(member.MemberId)))
@@ -155,13 +150,13 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             );
             Assert.False(
                 process.ExitCodeTask.IsCompleted,
-                $"Member {member.MemberId} ended: {string.Join(" | ", process.ErrorLines)}"
+                $"Member {member.MemberId} exited: {string.Join(" | ", process.ErrorLines)}"
             );
         }
     }
 
-    /// <summary>Waits until the leader says that a member votes.</summary>
-    public Task WaitUntilVoterAsync(int id) => Eventually.TrueAsync($"member {id} votes", async () =>
+    /// <summary>Waits until the leader lists a member as a voter.</summary>
+    public Task WaitUntilVoterAsync(int id) => Eventually.TrueAsync($"member {id} is a voter", async () =>
         {
             var leader = GetMemberClient(await WaitForLeaderIdAsync());
             var members = (await leader.SendAsync(HttpMethod.Get, "v1/cluster"))
@@ -172,7 +167,7 @@ internal sealed class OrdoServeCluster : IAsyncDisposable
             );
         });
 
-    /// <summary>The number of the leader, as soon as one says so of itself.</summary>
+    /// <summary>Waits until a member reports that it is the leader, and returns its ID.</summary>
     public Task<int> WaitForLeaderIdAsync() => MemberHttpClient.WaitForLeaderIdAsync(MemberClients);
 
     /// <inheritdoc/>

@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>A cluster under <c>ordo up --json</c>, with free ports, over a data directory of its own.</summary>
+/// <summary>A cluster that <c>ordo up --json</c> runs on free ports and in a temporary directory.</summary>
 internal sealed class OrdoUpCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _folder = new();
@@ -24,16 +24,16 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         OrdoUpProcess = StartOrdoUpProcess();
     }
 
-    /// <summary>The members, by number.</summary>
+    /// <summary>One client per member, ordered by member ID.</summary>
     public IReadOnlyList<MemberHttpClient> MemberClients { get; }
 
     /// <summary>The process of <c>ordo up</c> itself.</summary>
     public TestChildProcess OrdoUpProcess { get; private set; }
 
-    /// <summary>The folder in which <c>ordo-data</c> is.</summary>
+    /// <summary>The directory that contains <c>ordo-data</c>.</summary>
     public string WorkingDirectory => _folder.Path;
 
-    /// <summary>What tells the client verbs where this cluster is.</summary>
+    /// <summary>The environment variables that point CLI commands to this cluster.</summary>
     public IReadOnlyDictionary<string, string> ClientEnvironmentVariables =>
         new Dictionary<string, string>
         {
@@ -58,11 +58,10 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
             }
         });
 
-    /// <summary>The member of a number.</summary>
     public MemberHttpClient GetMemberClient(int id) => MemberClients[id - 1];
 
     /// <summary>
-    /// Starts <c>ordo up</c> over the same data once more, after it has ended, and waits for all members or for some.
+    /// Restarts <c>ordo up</c> with the same data. Waits for the given members, or for all if none are given.
     /// </summary>
     public async Task RestartAsync(params IReadOnlyList<int> membersToAwait)
     {
@@ -79,15 +78,15 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs a client verb against this cluster.</summary>
+    /// <summary>Runs a CLI command against this cluster.</summary>
     public Task<ProcessResult> RunOrdoAsync(params IReadOnlyList<string> arguments) =>
         RunOrdoWithInputAsync("", arguments);
 
-    /// <summary>Runs a client verb that must succeed, and gives what it printed.</summary>
+    /// <summary>Runs a CLI command, asserts that it succeeds, and returns its output.</summary>
     public async Task<IReadOnlyList<string>> RunOrdoAndGetOutputAsync(params IReadOnlyList<string> arguments) =>
         (await RunOrdoAsync(arguments)).AssertSuccess();
 
-    /// <summary>Runs a client verb with some input.</summary>
+    /// <summary>Runs a CLI command with the given standard input.</summary>
     public Task<ProcessResult> RunOrdoWithInputAsync(string input, params IReadOnlyList<string> arguments) =>
         TestChildProcess.RunAsync(
             WorkingDirectory,
@@ -97,10 +96,10 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
             input
         );
 
-    /// <summary>The number of the leader, as soon as one says so of itself.</summary>
+    /// <summary>Waits until a member reports that it is the leader, and returns its ID.</summary>
     public Task<int> WaitForLeaderIdAsync() => MemberHttpClient.WaitForLeaderIdAsync(MemberClients);
 
-    /// <summary>The process of a member, as <c>up</c> last told.</summary>
+    /// <summary>Returns the process ID that <c>up</c> most recently reported for a member.</summary>
     public int GetMemberProcessId(int member)
     {
         var processId = 0;
@@ -119,11 +118,11 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         return processId;
     }
 
-    /// <summary>The line with which <c>up</c> says that a member which ended can be started again.</summary>
+    /// <summary>Waits until <c>up</c> reports that a member has exited, and returns the restart command.</summary>
     public async Task<string> WaitForPrintedRestartCommandAsync(int member)
     {
         string? line = null;
-        await Eventually.TrueAsync($"the end of member {member}", () =>
+        await Eventually.TrueAsync($"member {member} has exited", () =>
         {
             var exitEvent = ReadJsonOutputEvents()
                 .LastOrDefault(upEvent =>
@@ -136,7 +135,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         return line!;
     }
 
-    /// <summary>Kills a member's process, as a crash does.</summary>
+    /// <summary>Kills a member's process to simulate a crash.</summary>
     public void KillMember(int member) => UnixProcess.Kill(GetMemberProcessId(member));
 
     /// <summary>Waits until all members are ready.</summary>
@@ -163,7 +162,7 @@ internal sealed class OrdoUpCluster : IAsyncDisposable
         await OrdoUpProcess.DisposeAsync();
         if (waitForPorts)
         {
-            await Eventually.TrueAsync("the end of all members", () => MemberPorts.AreFree(_basePort, _memberCount));
+            await Eventually.TrueAsync("all members have exited", () => MemberPorts.AreFree(_basePort, _memberCount));
         }
 
         foreach (var member in MemberClients)

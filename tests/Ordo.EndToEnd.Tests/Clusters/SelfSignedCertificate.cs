@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>A certificate for 127.0.0.1 that certifies itself.</summary>
+/// <summary>Generates a self-signed certificate for 127.0.0.1.</summary>
 internal static class SelfSignedCertificate
 {
     /// <summary>Writes <c>certificate.pem</c> and <c>key.pem</c>.</summary>

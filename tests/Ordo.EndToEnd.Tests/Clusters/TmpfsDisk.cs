@@ -2,14 +2,14 @@ using System.Diagnostics;
 
 namespace Ordo.EndToEnd.Tests.Clusters;
 
-/// <summary>A file system of its own for a directory, so small that it gets full.</summary>
+/// <summary>A small tmpfs file system for tests that fill a disk.</summary>
 internal sealed class TmpfsDisk : IDisposable
 {
     private readonly string _mountPath;
 
     private TmpfsDisk(string path) => _mountPath = path;
 
-    /// <summary>Mounts one at a directory that does not exist yet. Skips the test where that is not allowed.</summary>
+    /// <summary>Creates a directory and mounts the file system on it. The test needs permission to mount.</summary>
     public static TmpfsDisk MountAt(string path, int mebibytes)
     {
         Directory.CreateDirectory(path);
@@ -20,7 +20,6 @@ internal sealed class TmpfsDisk : IDisposable
         return new TmpfsDisk(path);
     }
 
-    /// <summary>Gives it another size.</summary>
     public void Resize(int mebibytes) =>
         Assert.Equal(0, RunProgram("mount", "-o", $"remount,size={mebibytes}m", _mountPath));
 

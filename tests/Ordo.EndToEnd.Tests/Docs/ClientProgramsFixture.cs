@@ -1,11 +1,11 @@
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// The programs of docs/CLIENTS.md, each made once in a folder of its own with the commands of the page.
+/// Builds each program of docs/CLIENTS.md once, in its own directory and with the documented commands.
 /// </summary>
 public sealed class ClientProgramsFixture : IDisposable
 {
-    /// <summary>Succeeds where a language's program can be run; the others need what these tests have anyway.</summary>
+    /// <summary>Commands that succeed if a language's tools are installed. Other languages need no check.</summary>
     private static readonly Dictionary<string, string> PrerequisiteCommandsByLanguage = new()
     {
         ["Python"] = "python3 -c 'import grpc, google.protobuf, grpc_tools'",
@@ -16,14 +16,12 @@ public sealed class ClientProgramsFixture : IDisposable
             "command -v go && command -v protoc && command -v protoc-gen-go-grpc && test -d /usr/share/gocode/src/google.golang.org/grpc",
     };
 
-    /// <summary>What the distribution installs comes before what somebody put in front of it.</summary>
+    /// <summary>Prefers the distribution's tools to other versions on the <c>PATH</c>.</summary>
     private static readonly string ExecutableSearchPath = $"/usr/bin:{Environment.GetEnvironmentVariable("PATH")}";
 
     private readonly Dictionary<string, TemporaryFolder> _buildFoldersByLanguage = [];
 
-    /// <summary>
-    /// Makes a language's program unless that was done before. False where its tools are not installed.
-    /// </summary>
+    /// <summary>Builds a language's program on first use. Returns false if its tools are not installed.</summary>
     internal async Task<bool> TryBuildProgramAsync(ClientsDocPage.LanguageSection section)
     {
         if (_buildFoldersByLanguage.ContainsKey(section.Language))
@@ -64,16 +62,14 @@ public sealed class ClientProgramsFixture : IDisposable
         return true;
     }
 
-    /// <summary>
-    /// Starts a language's program, which was made, with the page's last command and perhaps an argument behind it.
-    /// </summary>
+    /// <summary>Starts a built program with the last command of its section and an optional argument.</summary>
     internal TestChildProcess StartProgram(ClientsDocPage.LanguageSection section, string servers, string argument = "")
     {
         var command = section.ShellCommands[^1];
         var folder = _buildFoldersByLanguage[section.Language].Path;
         if (command.StartsWith("dotnet run", StringComparison.Ordinal))
         {
-            // It was built with these tests, in their configuration.
+            // The program was already built with these tests, in the same configuration.
             command = command.Replace(
                 "-c Release",
                 $"--no-build -c {Repository.BuildConfiguration}",

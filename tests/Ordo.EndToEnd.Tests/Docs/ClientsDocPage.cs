@@ -3,22 +3,21 @@ using System.Text.RegularExpressions;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// docs/CLIENTS.md: a section for each language, with its program, the commands that run it, and what it prints.
+/// Parses docs/CLIENTS.md. Each language's section contains a program, the commands that run it, and its output.
 /// </summary>
 internal static partial class ClientsDocPage
 {
-    /// <summary>The page.</summary>
     public static string MarkdownFilePath { get; } = System.IO.Path.Combine(Repository.Root, "docs", "CLIENTS.md");
 
-    /// <summary>The languages that have a program for ids.</summary>
+    /// <summary>The sections whose programs request IDs.</summary>
     public static IReadOnlyList<LanguageSection> SequenceExampleSections { get; } =
     [.. ParseSections().Where(section => section.ShellCommands.Count > 0 && !IsTopicSection(section))];
 
-    /// <summary>The programs for messages.</summary>
+    /// <summary>The sections whose programs use topics.</summary>
     public static IReadOnlyList<LanguageSection> TopicExampleSections { get; } =
     [.. ParseSections().Where(IsTopicSection)];
 
-    /// <summary>The page as it stands, and as it is with each file in its place.</summary>
+    /// <summary>Returns the page's text, and the same text with its listings refreshed from the source files.</summary>
     public static (string Actual, string Expected) ReadActualAndExpectedText()
     {
         var actual = File.ReadAllText(MarkdownFilePath);
@@ -80,12 +79,12 @@ internal static partial class ClientsDocPage
     )]
     private static partial Regex DebianPackagesRegex();
 
-    /// <summary>One language.</summary>
-    /// <param name="Language">Its name, which is the title of the section.</param>
-    /// <param name="SourceFilePaths">The files shown, named from docs.</param>
-    /// <param name="DebianPackages">The packages of Debian it needs.</param>
-    /// <param name="ShellCommands">What a reader types; the last one runs the program.</param>
-    /// <param name="ExpectedOutput">What that prints, with a new cluster.</param>
+    /// <summary>The section for one language.</summary>
+    /// <param name="Language">The name of the language, which is the title of the section.</param>
+    /// <param name="SourceFilePaths">The listed files, relative to the docs directory.</param>
+    /// <param name="DebianPackages">The required Debian packages.</param>
+    /// <param name="ShellCommands">The documented commands. The last one runs the program.</param>
+    /// <param name="ExpectedOutput">The program's output against a new cluster.</param>
     internal sealed record LanguageSection(
         string Language,
         IReadOnlyList<string> SourceFilePaths,

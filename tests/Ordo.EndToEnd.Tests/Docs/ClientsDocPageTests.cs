@@ -8,8 +8,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// docs/CLIENTS.md shows programs that work: they are run as they stand there, with the commands that stand there, and
-/// while members die.
+/// Runs the programs of docs/CLIENTS.md with the documented commands, including during member failures.
 /// </summary>
 public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClassFixture<ClientProgramsFixture>
 {
@@ -89,19 +88,20 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     public async Task Program_loses_and_duplicates_no_ID_when_the_leader_is_killed(string language)
     {
         var section = await BuildProgramAsync(language);
-        // A process for each request, as with curl, takes its time; the others do thousands of them in the same second.
+        // The curl example starts a process per request, so it is much slower than the others.
         var (idCount, idsBeforeKill) = language == "curl" ? (60, 20) : (50_000, 2_000);
         if (!await TryKillLeaderDuringRunAsync(section, idCount, idsBeforeKill))
         {
             Assert.True(
                 await TryKillLeaderDuringRunAsync(section, 10 * idCount, idsBeforeKill),
-                "It ended before the kill, twice."
+                "The program exited before the leader could be killed in both attempts."
             );
         }
     }
 
     /// <summary>
-    /// Whether the leader could be killed while the program ran: on a busy machine it may end before.
+    /// Kills the leader while the program runs, and checks the IDs. Returns false if the program exited before the
+    /// kill, which can happen on a busy machine.
     /// </summary>
     private async Task<bool> TryKillLeaderDuringRunAsync(
         ClientsDocPage.LanguageSection section,
@@ -117,7 +117,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
             string.Join(',', leaderFirst.Select(member => member.ApiAddress)),
             $"{idCount}"
         );
-        await Eventually.TrueAsync($"{idsBeforeKill} ids", async () =>
+        await Eventually.TrueAsync($"{idsBeforeKill} IDs are issued", async () =>
             program.ExitCodeTask.IsCompleted || await GetLastIssuedIdAsync(leaderFirst[1], "local") >= idsBeforeKill
         );
         if (program.ExitCodeTask.IsCompleted)
@@ -151,7 +151,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
             await cluster.KillMemberAsync(member.MemberId);
         }
 
-        await Eventually.TrueAsync("no leader", async () =>
+        await Eventually.TrueAsync("the surviving member reports no leader", async () =>
             (await cluster.GetMemberClient(survivor).SendAsync(HttpMethod.Get, "v1/cluster")).Body.Contains(
                 "\"leader\":null",
                 StringComparison.Ordinal
@@ -163,10 +163,11 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     [Fact]
     public async Task Unresponsive_server_yields_outcome_unknown_if_the_request_was_sent()
     {
-        using var silent = new TcpListener(IPAddress.Loopback, 0); // The system takes the connection; nobody takes it from the system.
+        // The kernel completes the TCP handshake, but the listener never accepts the connection.
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
 
-        // The client library opens its session first, and so knows that it has asked for no id.
+        // The client library fails while opening its session, so it knows that it has not requested an ID.
         await AssertAllProgramsFailAsync($"{silent.LocalEndpoint}", language =>
             language == ".NET" ? "Unavailable" : "OutcomeUnknown"
         );
@@ -187,7 +188,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
         await responseTask;
     }
 
-    /// <summary>Takes a request and says that it was done, but what is given does not come to its end.</summary>
+    /// <summary>Accepts a request and responds with status 200 and an incomplete body.</summary>
     private static async Task SendTruncatedResponseAsync(TcpListener listener)
     {
         using var connection = await listener.AcceptTcpClientAsync(TestContext.Current.CancellationToken);
@@ -218,7 +219,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
     {
         await using var program = programs.StartProgram(section, server);
         var result = await program.WaitForResultAsync();
-        Assert.True(result.ExitCode == 1, $"{section.Language} ended with {result.ExitCode}.");
+        Assert.True(result.ExitCode == 1, $"{section.Language} exited with code {result.ExitCode}.");
         Assert.Empty(result.OutputLines);
         Assert.True(
             result.ErrorLines.Any(line => line.StartsWith($"{errorKind}: ", StringComparison.Ordinal)),

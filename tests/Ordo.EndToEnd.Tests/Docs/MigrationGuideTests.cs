@@ -4,8 +4,8 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// What the docs/migration pages tell a reader to type into the *old* system holds it: typed into the real one, where
-/// that is installed. (What they type into Ordo, all tests of pages try.)
+/// Runs the commands in docs/migration that lock the old system's counter against the real system.
+/// <see cref="DocumentedCommandsTests"/> covers the Ordo commands on those pages.
 /// </summary>
 public sealed partial class MigrationGuideTests
 {
@@ -114,7 +114,8 @@ public sealed partial class MigrationGuideTests
         );
 
         var (documentedCommand, expectedOutput) = ReadDocumentedCommandAndOutput("etcd", "$ etcdctl ");
-        var compareAndSwap = "mod(\"counters/invoices\") = \"2\"\n\nput counters/invoices 42\n\n\n"; // Under way: it has read 41 before.
+        // This transaction simulates a client that read 41 before the counter was locked.
+        var compareAndSwap = "mod(\"counters/invoices\") = \"2\"\n\nput counters/invoices 42\n\n\n";
         Assert.Equal(expectedOutput, await RunEtcdctlAsync(documentedCommand));
         Assert.StartsWith("FAILURE", await RunEtcdctlAsync("txn", compareAndSwap), StringComparison.Ordinal);
         Assert.Equal("moved-to-ordo", await RunEtcdctlAsync("get --print-value-only counters/invoices"));
@@ -141,7 +142,7 @@ public sealed partial class MigrationGuideTests
         }
     }
 
-    /// <summary>Reads and locks as the page says, with its numbers.</summary>
+    /// <summary>Runs the documented read and lock statements, and checks that the sequence is locked.</summary>
     private static async Task AssertLockedSequenceIssuesNoValuesAsync(
         PostgresServer postgres,
         IReadOnlyList<string> statements,
@@ -154,7 +155,8 @@ public sealed partial class MigrationGuideTests
         Assert.Equal($"{last}|{(isNew ? "f" : "t")}", await postgres.QueryAsync(readSql));
         if (isNew)
         {
-            Assert.Equal(last, await postgres.QueryAsync($"SELECT nextval('{sequence}')")); // As the page says for this case.
+            // The guide prescribes this step for an unused sequence.
+            Assert.Equal(last, await postgres.QueryAsync($"SELECT nextval('{sequence}')"));
             Assert.Equal($"{last}|t", await postgres.QueryAsync(readSql));
         }
 
@@ -173,7 +175,7 @@ public sealed partial class MigrationGuideTests
         );
     }
 
-    /// <summary>The blocks marked <c>sql</c>, each as its statements, without comments.</summary>
+    /// <summary>Returns the statements of each <c>sql</c> block, without comments.</summary>
     private static List<IReadOnlyList<string>> ReadSqlBlocks(string page) =>
         [
             .. SqlBlockRegex()
@@ -190,7 +192,7 @@ public sealed partial class MigrationGuideTests
                 ),
         ];
 
-    /// <summary>What a page types behind a prompt of the old system, and what that then shows.</summary>
+    /// <summary>Returns the command that follows a prompt on a page, and its documented output.</summary>
     private static (string Command, string ExpectedOutput) ReadDocumentedCommandAndOutput(string page, string prompt)
     {
         var block = ReadMigrationGuide(page)

@@ -1,8 +1,8 @@
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// A new PostgreSQL, reached through a socket in a folder of its own. It refuses to run as root, and so runs as the
-/// user that its package makes.
+/// A temporary PostgreSQL server on a Unix socket. PostgreSQL cannot run as root, so it runs as the user
+/// <c>postgres</c> if the tests run as root.
 /// </summary>
 internal sealed class PostgresServer : IAsyncDisposable
 {
@@ -13,7 +13,7 @@ internal sealed class PostgresServer : IAsyncDisposable
 
     private PostgresServer() { }
 
-    /// <summary>The newest one installed, as Debian does it; null without.</summary>
+    /// <summary>The binaries of the newest installed Debian package, or null if there is none.</summary>
     private static string? BinDirectory { get; } =
         Directory.Exists("/usr/lib/postgresql")
             ? Directory
@@ -23,7 +23,7 @@ internal sealed class PostgresServer : IAsyncDisposable
                 .Max(StringComparer.Ordinal)
             : null;
 
-    /// <summary>Starts one and waits until it answers; skips the test where it is not installed.</summary>
+    /// <summary>Starts a server and waits until it responds. PostgreSQL is a <see cref="Prerequisite"/>.</summary>
     public static async Task<PostgresServer> StartAsync()
     {
         Prerequisite.Require(BinDirectory is not null && File.Exists("/usr/bin/setpriv"), "the package postgresql");
@@ -40,7 +40,7 @@ internal sealed class PostgresServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Runs one statement: its rows, or what it fails with.</summary>
+    /// <summary>Runs a statement and returns its rows, or the error message if it fails.</summary>
     public async Task<string> QueryAsync(string statement)
     {
         var result = await TestChildProcess.RunAsync(
@@ -56,7 +56,7 @@ internal sealed class PostgresServer : IAsyncDisposable
     {
         if (_serverProcess is not null)
         {
-            UnixProcess.Terminate(_serverProcess.ProcessId); // It clears away what it shares with its processes.
+            UnixProcess.Terminate(_serverProcess.ProcessId); // A graceful shutdown releases the shared memory.
             await _serverProcess.ExitCodeTask.WaitAsync(Eventually.DefaultTimeout, CancellationToken.None);
             await _serverProcess.DisposeAsync();
         }

@@ -4,18 +4,16 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 
 /// <summary>
-/// A request that is sent again gets what it got, wherever and whenever it is sent again (INVARIANTS 12–15).
+/// Tests that a retry with the same idempotency key or session request number returns the original IDs on any member.
 /// </summary>
 public sealed class ExactlyOnceTests
 {
     private const string SequenceName = "once";
 
-    /// <summary>The longest name and key: a log of 9 MiB is full after some 20 000 of them.</summary>
+    /// <summary>The longest valid name. With the longest key, about 20,000 requests fill a 9 MiB segment.</summary>
     private static readonly string LongSequenceName = new('n', 200);
 
-    /// <summary>
-    /// The smallest segments and snapshots that the configuration allows, so that the log is cut soon.
-    /// </summary>
+    /// <summary>Small segments and frequent snapshots, so that the log is compacted early.</summary>
     private static readonly Dictionary<string, int> SmallLogSettings = new()
     {
         ["snapshotEveryBytes"] = 1024 * 1024,
@@ -76,7 +74,7 @@ public sealed class ExactlyOnceTests
         await cluster.KillMemberAsync(lagging);
         var lastIndex = (await ReadLogIndexesAsync(cluster, lagging)).Max();
 
-        await FillLogUntilConditionAsync("the logs are cut", others, () =>
+        await FillLogUntilConditionAsync("the logs are compacted", others, () =>
             others.TrueForAll(member => !File.Exists(GetFirstWalSegmentPath(cluster, member.MemberId)))
         );
         await requests.AssertRetriesReturnSameIdsAsync(others);
@@ -88,10 +86,10 @@ public sealed class ExactlyOnceTests
         var indexes = await ReadLogIndexesAsync(cluster, lagging);
         Assert.True(
             indexes.Contains(lastIndex) && !indexes.Contains(lastIndex + 1),
-            "The member got entries that a snapshot should have stood for."
+            "The member must catch up from a snapshot, not from log entries."
         );
 
-        // What the snapshot brought survives a restart of its own.
+        // The state from the installed snapshot must survive a restart.
         await cluster.KillMemberAsync(lagging);
         cluster.StartMember(lagging);
         await cluster.WaitUntilReadyAsync();
@@ -134,7 +132,7 @@ public sealed class ExactlyOnceTests
     private static string GetFirstWalSegmentPath(OrdoServeCluster cluster, int member) =>
         Path.Combine(cluster.GetDataDirectory(member), "wal-0000000000000001.log");
 
-    /// <summary>Has long commands ordered until a condition is true.</summary>
+    /// <summary>Sends large commands until a condition is true.</summary>
     private static async Task FillLogUntilConditionAsync(
         string description,
         List<MemberHttpClient> members,
@@ -166,7 +164,7 @@ public sealed class ExactlyOnceTests
         }
     }
 
-    /// <summary>The indexes of all entries in a member's log, which may be running.</summary>
+    /// <summary>Returns the indexes of all entries in a member's log. The member may be running.</summary>
     private static async Task<HashSet<long>> ReadLogIndexesAsync(OrdoServeCluster cluster, int member)
     {
         var log = await TestChildProcess.RunAsync(

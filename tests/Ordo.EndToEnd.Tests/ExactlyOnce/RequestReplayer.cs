@@ -3,21 +3,20 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.ExactlyOnce;
 
-/// <summary>A request that can be told from all others, and the ids it got first.</summary>
-/// <param name="Headers">Its key, or its session and number.</param>
-/// <param name="FirstIssuedId">The first id it got.</param>
-/// <param name="IdCount">How many ids it asks for.</param>
+/// <summary>A uniquely identified request and its original result.</summary>
+/// <param name="Headers">The idempotency key, or the session and request number.</param>
+/// <param name="FirstIssuedId">The first ID of the original response.</param>
+/// <param name="IdCount">The number of IDs requested.</param>
 internal sealed record RecordedRequest((string Name, string Value)[] Headers, long FirstIssuedId, int IdCount);
 
-/// <summary>Sends requests with keys and with session numbers, and sends them all again to every member.</summary>
+/// <summary>Records requests that use idempotency keys or a client session, and replays them.</summary>
 internal sealed class RequestReplayer(string sequence, long sessionId)
 {
     private readonly List<RecordedRequest> _recordedRequests = [];
 
-    /// <summary>The number of the session's request to be sent next.</summary>
     private int _nextRequestNumber = 1;
 
-    /// <summary>How many ids all requests together have got.</summary>
+    /// <summary>The total number of IDs issued to the recorded requests.</summary>
     public int IssuedIdCount => _recordedRequests.Sum(request => request.IdCount);
 
     /// <summary>Opens a session through a member.</summary>
@@ -28,7 +27,7 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
         return new RequestReplayer(sequence, response.BodyJson.GetProperty("session").GetInt64());
     }
 
-    /// <summary>Sends new requests of both kinds through each member, for one id and for more.</summary>
+    /// <summary>Requests 1 to 4 IDs from each member, both with idempotency keys and with the session.</summary>
     public async Task SendAndRecordNewRequestsAsync(IEnumerable<MemberHttpClient> members)
     {
         foreach (var member in members)
@@ -41,14 +40,12 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
         }
     }
 
-    /// <summary>Headers with a key of their own.</summary>
     public static (string, string)[] CreateIdempotencyKeyHeaders() => [("Idempotency-Key", $"key-{Guid.NewGuid():N}")];
 
-    /// <summary>Headers with the session's next number.</summary>
     public (string, string)[] CreateNextSessionRequestHeaders() =>
         [("Ordo-Session", $"{sessionId}"), ("Ordo-Request", $"{_nextRequestNumber++}"), ("Ordo-Lowest-Awaited", "1")];
 
-    /// <summary>Sends every request again to some members; each must give the ids it gave first.</summary>
+    /// <summary>Replays every request on each member, and asserts that it returns the original IDs.</summary>
     public async Task AssertRetriesReturnSameIdsAsync(IEnumerable<MemberHttpClient> members)
     {
         foreach (var member in members)
@@ -95,7 +92,7 @@ internal sealed class RequestReplayer(string sequence, long sessionId)
         return response!;
     }
 
-    /// <summary>Sends every key again with another count; each must be refused by each member.</summary>
+    /// <summary>Reuses every idempotency key with a different count, and asserts that each member rejects it.</summary>
     public async Task AssertKeyReuseRejectedAsync(IEnumerable<MemberHttpClient> members)
     {
         foreach (var member in members)

@@ -2,33 +2,30 @@ using System.Diagnostics;
 
 namespace Ordo.EndToEnd.Tests.Failover;
 
-/// <summary>What all callers got, and what must hold of it.</summary>
+/// <summary>The completed calls of all callers, with checks of their invariants.</summary>
 internal sealed class CallHistory(IReadOnlyList<IdCallRecord> calls)
 {
-    /// <summary>How many ids were given.</summary>
+    /// <summary>The number of calls. Each call received one ID.</summary>
     public int CallCount => calls.Count;
 
-    /// <summary>The calls that took longest.</summary>
     public TimeSpan MaxLatency => calls.Max(GetLatency);
 
-    /// <summary>The call in the middle.</summary>
     public TimeSpan MedianLatency => calls.Select(GetLatency).Order().ElementAt(calls.Count / 2);
 
-    /// <summary>How many calls had to ask again.</summary>
     public int RetriedCallCount => calls.Count(call => call.RetryCount > 0);
 
-    /// <summary>Every id from 1 to the last is there, once.</summary>
+    /// <summary>Asserts that every ID from 1 to the highest was issued exactly once.</summary>
     public void AssertIdsAreUniqueAndGapFree()
     {
         var expected = 1L;
         foreach (var id in calls.Select(call => call.IssuedId).Order())
         {
-            Assert.True(id == expected, $"After {expected - 1} comes {id} of {CallCount}.");
+            Assert.True(id == expected, $"Expected ID {expected}, but found {id} among {CallCount} IDs.");
             expected++;
         }
     }
 
-    /// <summary>An id is greater than every id that somebody had before its call began.</summary>
+    /// <summary>Asserts that each ID is greater than all IDs that were returned before its call started.</summary>
     public void AssertIdsFollowRealTimeOrder()
     {
         var byCompletion = calls.OrderBy(call => call.CompletedAt).ToList();
@@ -43,12 +40,14 @@ internal sealed class CallHistory(IReadOnlyList<IdCallRecord> calls)
 
             Assert.True(
                 call.IssuedId > maxCompletedId,
-                $"Id {call.IssuedId} was asked for after somebody had {maxCompletedId}."
+                $"ID {call.IssuedId} was issued to a call that started after ID {maxCompletedId} was returned."
             );
         }
     }
 
-    /// <summary>How long after a kill the first id came to somebody who asked when the victim was gone.</summary>
+    /// <summary>
+    /// Returns the time from a kill to the first completion of a call that started after the process exited.
+    /// </summary>
     public TimeSpan GetFailoverTime(long killedAt, long exitedAt) =>
         Stopwatch.GetElapsedTime(
             killedAt,

@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Failover;
 
-/// <summary>What Ordo is for: ids without a gap while leaders are killed.</summary>
+/// <summary>Tests that IDs remain gap-free while leaders are killed.</summary>
 public sealed class FailoverTests
 {
     private const string SequenceName = "invoices";
@@ -12,8 +12,7 @@ public sealed class FailoverTests
     private const int ClientLibraryCallerCount = 48;
 
     /// <summary>
-    /// No timed test: far above the bar of 1 s, which the figures that are told are held against; only callers that
-    /// hang meet this.
+    /// This limit only detects hangs. The measured times are logged for comparison with the target of 1 second.
     /// </summary>
     private static readonly TimeSpan MaxFailoverTime = TimeSpan.FromSeconds(30);
 
@@ -49,14 +48,16 @@ public sealed class FailoverTests
         MeasurementLog.Write(
             "failover-http.txt",
             [
-                $"failover: {history.CallCount} ids, {killCount} leader kills, {3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
-                $"failover: every id 1 to {history.CallCount} once, in real-time order; after a kill of all members the next id is {next}",
-                $"failover: gap until the next id: median {median:0} ms, worst {worst:0} ms (bars: 500 ms, 1000 ms)",
+                $"failover: {history.CallCount} IDs, {killCount} leader kills, "
+                    + $"{3 * CallersPerMember} callers on 3 members, {elapsed.TotalSeconds:0} s",
+                $"failover: IDs 1 to {history.CallCount} were each issued once, in real-time order. "
+                    + $"The next ID after all members were killed was {next}.",
+                $"failover: downtime: median {median:0} ms, worst {worst:0} ms (targets: 500 ms, 1000 ms)",
                 $"failover: calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms, "
-                    + $"{history.RetriedCallCount} had to ask again",
+                    + $"{history.RetriedCallCount} retried",
             ]
         );
-        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest gap was {failoverTimes[^1]}.");
+        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest failover took {failoverTimes[^1]}.");
     }
 
     [Fact]
@@ -85,12 +86,14 @@ public sealed class FailoverTests
         MeasurementLog.Write(
             "failover-client.txt",
             [
-                $"client library: {history.CallCount} ids, {killCount} leader kills, {ClientLibraryCallerCount} callers over 3 clients: each id once, in real-time order, no call failed",
-                $"client library: gap until the next id: median {failoverTimes[failoverTimes.Count / 2].TotalMilliseconds:0} ms, worst {failoverTimes[^1].TotalMilliseconds:0} ms; "
+                $"client library: {history.CallCount} IDs, {killCount} leader kills, "
+                    + $"{ClientLibraryCallerCount} callers on 3 clients. "
+                    + "Each ID was issued once, in real-time order, and no call failed.",
+                $"client library: downtime: median {failoverTimes[failoverTimes.Count / 2].TotalMilliseconds:0} ms, worst {failoverTimes[^1].TotalMilliseconds:0} ms; "
                     + $"calls: median {history.MedianLatency.TotalMilliseconds:0.0} ms, longest {history.MaxLatency.TotalMilliseconds:0} ms",
             ]
         );
-        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest gap was {failoverTimes[^1]}.");
+        Assert.True(failoverTimes[^1] < MaxFailoverTime, $"The longest failover took {failoverTimes[^1]}.");
     }
 
     private static OrdoClient CreateClient(OrdoUpCluster cluster, int memberIndex) =>
@@ -103,8 +106,8 @@ public sealed class FailoverTests
         );
 
     /// <summary>
-    /// A caller without a key: nothing but the library's session keeps its ids from being given twice. Some of its
-    /// calls are cancelled, and their ids are known all the same.
+    /// Creates a caller that uses no idempotency keys, so only the client session deduplicates its requests. It cancels
+    /// some calls and obtains their IDs from the exception's outcome.
     /// </summary>
     private static LoadCaller CreateClientLibraryLoadCaller(IOrdoClient client, int number)
     {
@@ -130,12 +133,12 @@ public sealed class FailoverTests
             }
             catch (OperationCanceledException)
             {
-                return (await sequence.NextAsync(), 1); // None was given.
+                return (await sequence.NextAsync(), 1); // The canceled call consumed no ID.
             }
         });
     }
 
-    /// <summary>Has all callers ask until the leader was killed so many times and so many ids were given.</summary>
+    /// <summary>Runs the callers until both the number of leader kills and the number of IDs are reached.</summary>
     private static async Task<(CallHistory History, IReadOnlyList<LeaderKill> Kills)> RunLoadWhileKillingLeadersAsync(
         OrdoUpCluster cluster,
         List<LoadCaller> callers,
@@ -156,7 +159,7 @@ public sealed class FailoverTests
 
             await WaitWhileLoadRunsAsync(callers, LeaderKillInterval);
             await Eventually.TrueAsync(
-                $"{idCount} ids",
+                $"{idCount} IDs are issued",
                 () => callers.Sum(caller => caller.CompletedCallCount) >= idCount,
                 TimeSpan.FromMinutes(5)
             );
@@ -177,18 +180,18 @@ public sealed class FailoverTests
         var process = cluster.GetMemberProcessId(leader);
         var (killedAt, wallClockTime) = (Stopwatch.GetTimestamp(), DateTimeOffset.UtcNow);
         UnixProcess.Kill(process);
-        await Eventually.TrueAsync($"member {leader} is gone", () => UnixProcess.HasExited(process));
+        await Eventually.TrueAsync($"member {leader} has exited", () => UnixProcess.HasExited(process));
         var kill = new LeaderKill(leader, killedAt, Stopwatch.GetTimestamp(), wallClockTime);
         await Eventually.TrueAsync($"member {leader} runs again", () => cluster.GetMemberProcessId(leader) != process);
         await Eventually.TrueAsync($"member {leader} has caught up", cluster.GetMemberClient(leader).IsReadyAsync);
         return kill;
     }
 
-    /// <summary>Lets the callers go on for some time: until one has an id that it asked for after that.</summary>
+    /// <summary>Waits until a call completes that started at least <paramref name="duration"/> from now.</summary>
     private static Task WaitWhileLoadRunsAsync(List<LoadCaller> callers, TimeSpan duration)
     {
         var deadline = Stopwatch.GetTimestamp() + (long)(duration.TotalSeconds * Stopwatch.Frequency);
-        return Eventually.TrueAsync($"callers go on for {duration}", () =>
+        return Eventually.TrueAsync($"the load has run for {duration}", () =>
             callers.Exists(caller => caller.LastCompletedCallStartedAt > deadline)
         );
     }
@@ -196,7 +199,8 @@ public sealed class FailoverTests
     private static async Task<long> CrashRestartAllAndGetNextIdAsync(OrdoUpCluster cluster)
     {
         var processes = cluster.MemberClients.Select(member => cluster.GetMemberProcessId(member.MemberId)).ToList();
-        UnixProcess.Suspend(cluster.OrdoUpProcess.ProcessId); // While it is stopped, it neither restarts nor reaps its members.
+        // While `up` is suspended, it neither restarts nor reaps its members.
+        UnixProcess.Suspend(cluster.OrdoUpProcess.ProcessId);
         processes.ForEach(UnixProcess.Kill);
         UnixProcess.Kill(cluster.OrdoUpProcess.ProcessId);
         await Eventually.TrueAsync("all ports are free", () => MemberPorts.AreFree(cluster.MemberClients));
@@ -204,9 +208,7 @@ public sealed class FailoverTests
         return (await cluster.GetMemberClient(2).NextIdsAsync(SequenceName)).FirstIssuedId;
     }
 
-    /// <summary>
-    /// What the members said of themselves, and the kills among it: for whoever wants to know what made a gap long.
-    /// </summary>
+    /// <summary>Saves the members' logs merged with the kill times, to help diagnose slow failovers.</summary>
     private static void SaveMemberLogsWithKillTimes(
         string name,
         OrdoUpCluster cluster,
@@ -216,17 +218,19 @@ public sealed class FailoverTests
     {
         var killLines = kills.Select(kill =>
             $"{kill.KilledAtWallClockTime:yyyy-MM-dd'T'HH:mm:ss.fff'Z'} member {kill.KilledMemberId} is killed: "
-            + $"{history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp).TotalMilliseconds:0} ms to the next id"
+            + $"{history.GetFailoverTime(kill.KilledAtTimestamp, kill.ExitedAtTimestamp).TotalMilliseconds:0} ms to the next ID"
         );
         var lines = cluster.OrdoUpProcess.ErrorLines.Concat(killLines).Order(StringComparer.Ordinal);
         File.WriteAllLines(Path.Combine(Repository.Root, "artifacts", name), lines);
     }
 
     /// <summary>One kill of a leader.</summary>
-    /// <param name="KilledMemberId">The member.</param>
-    /// <param name="KilledAtTimestamp">When, in ticks of the stopwatch.</param>
-    /// <param name="ExitedAtTimestamp">When its process was seen to be gone: calls that began later were not served by it.</param>
-    /// <param name="KilledAtWallClockTime">When, by the clock that the members' logs show.</param>
+    /// <param name="KilledMemberId">The ID of the killed member.</param>
+    /// <param name="KilledAtTimestamp">The stopwatch timestamp of the kill.</param>
+    /// <param name="ExitedAtTimestamp">
+    /// The timestamp at which the exit was observed. The process cannot have served calls that started later.
+    /// </param>
+    /// <param name="KilledAtWallClockTime">The wall-clock time of the kill, for comparison with the logs.</param>
     private sealed record LeaderKill(
         int KilledMemberId,
         long KilledAtTimestamp,

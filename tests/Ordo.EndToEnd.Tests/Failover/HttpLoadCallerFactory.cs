@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Failover;
 
 /// <summary>
-/// Asks over HTTP, each time with a key of its own, and asks again with the same key until it has its id.
+/// Creates HTTP callers that use a new idempotency key for each ID and retry with that key until they succeed.
 /// </summary>
 internal static class HttpLoadCallerFactory
 {
@@ -30,7 +30,7 @@ internal static class HttpLoadCallerFactory
 
             Assert.True(
                 Stopwatch.GetElapsedTime(startedAt) < Eventually.DefaultTimeout,
-                $"Key {key} got no id: {response?.Body ?? "no connection"}"
+                $"The request with key {key} timed out: {response?.Body ?? "no connection"}"
             );
             await retryTimer.WaitForNextTickAsync();
         }

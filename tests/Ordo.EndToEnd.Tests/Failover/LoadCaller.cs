@@ -2,16 +2,16 @@ using System.Diagnostics;
 
 namespace Ordo.EndToEnd.Tests.Failover;
 
-/// <summary>One id that a caller got.</summary>
-/// <param name="IssuedId">The id.</param>
-/// <param name="StartedAt">When the caller asked first, in ticks of the stopwatch.</param>
-/// <param name="CompletedAt">When it had the id.</param>
-/// <param name="RetryCount">How often it had to ask again.</param>
+/// <summary>A completed call for one ID.</summary>
+/// <param name="IssuedId">The ID that the call returned.</param>
+/// <param name="StartedAt">The stopwatch timestamp of the first attempt.</param>
+/// <param name="CompletedAt">The stopwatch timestamp of the response.</param>
+/// <param name="RetryCount">The number of retries.</param>
 internal readonly record struct IdCallRecord(long IssuedId, long StartedAt, long CompletedAt, int RetryCount);
 
 /// <summary>
-/// Asks for one id at a time until it is told to stop; <paramref name="requestNextId"/> gets the number of the call, and gives
-/// the id and how often it had to ask again.
+/// Requests one ID at a time until it is stopped. <paramref name="requestNextId"/> receives the number of the call and
+/// returns the ID and the retry count.
 /// </summary>
 internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> requestNextId)
 {
@@ -19,7 +19,6 @@ internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> r
     private readonly Lock _lock = new();
     private long _lastCompletedCallStartedAt;
 
-    /// <summary>How many ids it has.</summary>
     public int CompletedCallCount
     {
         get
@@ -31,10 +30,10 @@ internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> r
         }
     }
 
-    /// <summary>When the newest call began that has its id.</summary>
+    /// <summary>The stopwatch timestamp at which the most recently completed call started.</summary>
     public long LastCompletedCallStartedAt => Volatile.Read(ref _lastCompletedCallStartedAt);
 
-    /// <summary>All ids so far, in the order it got them.</summary>
+    /// <summary>The completed calls, in order.</summary>
     public IReadOnlyList<IdCallRecord> CompletedCalls
     {
         get
@@ -46,7 +45,7 @@ internal sealed class LoadCaller(Func<int, Task<(long IssuedId, int Retries)>> r
         }
     }
 
-    /// <summary>Asks until it is told to stop, and then to the end of its last call.</summary>
+    /// <summary>Requests IDs until cancellation. A call in progress is allowed to finish.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         for (var n = 1; !stop.IsCancellationRequested; n++)

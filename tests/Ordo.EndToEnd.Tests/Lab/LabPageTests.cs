@@ -8,7 +8,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Ordo.Lab.Tests;
 
-/// <summary>The lab as Chromium shows it.</summary>
+/// <summary>Tests the lab page in Chromium.</summary>
 [Tier(TestTier.All)]
 public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixture lab)
     : IClassFixture<ChromiumFixture>,
@@ -16,7 +16,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
 {
     private const string InitialUrlFragment = "#seed=7&members=5";
 
-    /// <summary>Tours of machines with an injected bug, and the invariant that is violated.</summary>
+    /// <summary>The tours that use an injected bug, each with the invariant that the bug violates.</summary>
     public static TheoryData<string, string> InjectedBugTourTestCases
     {
         get
@@ -48,7 +48,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         await page.GetByRole(AriaRole.Button, new() { Name = "Kill the process" }).ClickAsync();
         await Expect(page.Locator("#members .leader")).Not.ToHaveAttributeAsync("aria-label", killed!);
         var before = await GetLastIdOfOrdersSequenceAsync(page);
-        await Eventually.TrueAsync("ids go on", async () => await GetLastIdOfOrdersSequenceAsync(page) > before + 100);
+        await Eventually.TrueAsync("IDs resume", async () => await GetLastIdOfOrdersSequenceAsync(page) > before + 100);
         await page.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
         await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
         await AssertUrlReproducesStateAsync(page);
@@ -63,20 +63,23 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         await page.GetByLabel("Speed").SelectOptionAsync("5");
         foreach (var second in new[] { 5, 4, 12 })
         {
-            await page.GetByLabel("Look back").FillAsync($"{second}000");
+            await page.GetByLabel("Rewind").FillAsync($"{second}000");
             await Expect(page.Locator("#now")).ToHaveTextAsync($"{second}.000 s");
             await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
             await page.GetByRole(AriaRole.Button, new() { Name = "Line between 3 and 4" }).FocusAsync();
             await page.Keyboard.PressAsync("Enter");
             await Expect(page).ToHaveURLAsync(new Regex($"-3-4@{second}&at={second}\\.001&"));
             await page.GetByRole(AriaRole.Button, new() { Name = "Play" }).ClickAsync();
-            await Eventually.TrueAsync("it goes on", async () => await GetSimulatedSecondsAsync(page) > second + 12);
+            await Eventually.TrueAsync("the simulation advances", async () =>
+                await GetSimulatedSecondsAsync(page) > second + 12
+            );
             await page.GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
         }
 
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
         await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
-        await AssertUrlReproducesStateAsync(page); // It went on from copies of the members' memory, and this begins with nothing.
+        // This page resumed from copies of the members' state, whereas a new page replays from the start.
+        await AssertUrlReproducesStateAsync(page);
         browserErrors.AssertNoErrors();
     }
 
@@ -91,7 +94,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         await Expect(page.Locator("#members .leader")).ToHaveAttributeAsync("aria-label", "Member 3, leader in term 2");
         await Expect(page.Locator("#members .down")).ToHaveCountAsync(1);
         await page.Keyboard.PressAsync("Enter"); // The first answer of the next question has the focus.
-        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Once more" })).ToBeVisibleAsync();
+        await Expect(page.GetByRole(AriaRole.Button, new() { Name = "Restart the tour" })).ToBeVisibleAsync();
         browserErrors.AssertNoErrors();
     }
 
@@ -103,7 +106,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         await page.GetByLabel("Tours").SelectOptionAsync(tour);
         // The lab is built with the injected bug first.
         await Expect(page.Locator("#tour-content button").First).ToBeVisibleAsync(new() { Timeout = 600_000 });
-        while (await page.GetByRole(AriaRole.Button, new() { Name = "Once more" }).CountAsync() == 0)
+        while (await page.GetByRole(AriaRole.Button, new() { Name = "Restart the tour" }).CountAsync() == 0)
         {
             await Expect(page.Locator("#invariants .violated")).ToHaveCountAsync(0);
             await page.Locator("#tour-content button").First.ClickAsync();
@@ -128,7 +131,7 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         await Expect(
                 page.GetByRole(
                     AriaRole.Button,
-                    new() { Name = "Line between 1 and 3: nothing from 1 reaches 3; join it" }
+                    new() { Name = "Line between 1 and 3: nothing from 1 reaches 3; reconnect it" }
                 )
             )
             .ToHaveCountAsync(1);
@@ -152,8 +155,8 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
     }
 
     [Theory]
-    [InlineData("#members=9", "9 members are too few or too many")]
-    [InlineData("#do=eat-1@2", "'eat-1' cannot be done")]
+    [InlineData("#members=9", "Invalid member count 9")]
+    [InlineData("#do=eat-1@2", "Invalid fault 'eat-1'")]
     public async Task Invalid_URL_fragment_shows_an_error(string fragment, string expectedError)
     {
         var (page, browserErrors) = await OpenLabPageAsync(fragment);
@@ -161,17 +164,17 @@ public sealed partial class LabPageTests(ChromiumFixture chromium, LabServerFixt
         browserErrors.AssertNoErrors();
     }
 
-    /// <summary>The address of a page that stands still brings the same state in another one.</summary>
+    /// <summary>Asserts that the URL of a paused page reproduces the same state in a new page.</summary>
     private async Task AssertUrlReproducesStateAsync(IPage page)
     {
-        await Eventually.TrueAsync("the address names the moment", async () =>
+        await Eventually.TrueAsync("the URL contains the simulated time", async () =>
             page.Url.Contains($"&at={await GetSimulatedSecondsAsync(page)}&", StringComparison.Ordinal)
         );
         await page.Locator("#members .leader").ClickAsync();
         var state = await page.Locator("#member-state").InnerTextAsync();
         Assert.Matches("state [0-9a-f-]+ after [0-9]+ commands", state);
         var (secondPage, browserErrors) = await OpenLabPageAsync(new Uri(page.Url).Fragment);
-        await Expect(secondPage.Locator("#diagram")).ToBeVisibleAsync(); // The moment is reached.
+        await Expect(secondPage.Locator("#diagram")).ToBeVisibleAsync(); // The replay has finished.
         await secondPage.Locator("#members .leader").ClickAsync();
         await Expect(secondPage.Locator("#member-state")).ToHaveTextAsync(state);
         browserErrors.AssertNoErrors();

@@ -1,6 +1,6 @@
 namespace Ordo.Lab.Tests;
 
-/// <summary><c>ordo lab</c>, which builds the page first where that is needed.</summary>
+/// <summary>Runs <c>ordo lab</c>, which first builds the page if necessary.</summary>
 public sealed class LabServerFixture : IAsyncLifetime
 {
     private TestChildProcess? _labServerProcess;

@@ -3,14 +3,14 @@ using System.Runtime.InteropServices;
 namespace Ordo.EndToEnd.Tests.MultiHost;
 
 /// <summary>
-/// Machines on this one: each has the programs of this one's distribution, and a systemd, files, processes and an
-/// address of its own, 10.0.0.1 for the first.
+/// Simulates several hosts with Linux namespaces. They share this machine's programs, but each has its own systemd,
+/// files, processes and IP address, starting at 10.0.0.1.
 /// </summary>
 internal sealed class MultiHostTestbed : IAsyncDisposable
 {
     private const string SystemdPath = "/usr/lib/systemd/systemd";
 
-    /// <summary>What a machine needs of <c>/etc</c> for a user to be added.</summary>
+    /// <summary>The files in <c>/etc</c> that a host needs in order to add a user.</summary>
     private static readonly string[] EtcUserAccountFileNames =
     [
         "passwd",
@@ -61,13 +61,11 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         );
     }
 
-    /// <summary>
-    /// What is typed to start <c>ordo</c> as it was built, in a file that can be installed anywhere on a machine.
-    /// </summary>
+    /// <summary>A script that starts the built <c>ordo</c> and can be installed anywhere on a host.</summary>
     public static string OrdoLauncherScriptText { get; } =
         $"#!/bin/sh\nDOTNET_ROOT=/opt/dotnet exec /opt/ordo/{Path.GetFileName(Repository.OrdoExecutablePath)} \"$@\"\n";
 
-    /// <summary>Starts some; skips the test where that cannot be.</summary>
+    /// <summary>Starts the hosts. The test needs root, systemd, cgroup v2 and namespaces.</summary>
     public static async Task<MultiHostTestbed> StartAsync(int count)
     {
         var cgroupRoot = File.ReadLines("/proc/mounts")
@@ -104,10 +102,10 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         return testbed;
     }
 
-    /// <summary>The folder of root on a machine, where what is typed begins.</summary>
+    /// <summary>Returns root's home directory on a host, which is where commands start.</summary>
     public string GetHomeDirectory(int host) => Path.Combine(_hostFileSystemsFolder[$"{host}"], "root");
 
-    /// <summary>Types lines in a shell of root, which ends at the first that fails.</summary>
+    /// <summary>Runs a shell script as root on a host. The script stops at the first failing command.</summary>
     public Task<ProcessResult> RunShellOnHostAsync(int host, string script)
     {
         string[] cleanEnvironment = ["/usr/bin/env", "-i", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "HOME=/root"];
@@ -122,7 +120,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _supervisorProcess.DisposeAsync();
-        await Eventually.TrueAsync("all processes of the machines are gone", () =>
+        await Eventually.TrueAsync("all processes of the hosts have exited", () =>
             File.ReadAllText(Path.Combine(_cgroupPath, "cgroup.events"))
                 .Contains("populated 0", StringComparison.Ordinal)
         );
@@ -139,7 +137,7 @@ internal sealed class MultiHostTestbed : IAsyncDisposable
         _hostFileSystemsFolder.Dispose();
     }
 
-    /// <summary>Its first process; null before it is there.</summary>
+    /// <summary>Returns the ID of a host's init process, or null if it has not started yet.</summary>
     private int? FindInitProcessId(int host) =>
         UnixProcess
             .GetDescendantProcessIds(_supervisorProcess.ProcessId)

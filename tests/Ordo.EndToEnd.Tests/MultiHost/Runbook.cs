@@ -3,14 +3,14 @@ using System.Text.RegularExpressions;
 namespace Ordo.EndToEnd.Tests.MultiHost;
 
 /// <summary>
-/// A page of docs/operations: what is typed on which machine, and what it prints. Comments of the page set its scene,
-/// in the same words: <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
+/// A page of docs/operations, with the commands for each host and their expected output. HTML comments contain setup
+/// steps in the same syntax, such as <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
 /// </summary>
 internal sealed partial class Runbook(string name)
 {
     private const string AllHostsKeyword = "each";
 
-    /// <summary>Types all of it, in the order of the page.</summary>
+    /// <summary>Runs all commands of the page in order and checks their output.</summary>
     public async Task ExecuteAsync(MultiHostTestbed testbed, IReadOnlyList<List<string>> shellPreambles)
     {
         foreach (
@@ -47,7 +47,7 @@ internal sealed partial class Runbook(string name)
                             ]
                         )
                     ).AssertSuccess();
-                    continue; // No machine has a server of ssh.
+                    continue; // The hosts have no SSH server, so cp replaces scp.
                 }
 
                 var preamble = shellPreambles[host - 1];
@@ -58,14 +58,15 @@ internal sealed partial class Runbook(string name)
                 );
                 Assert.True(
                     expectedOutput.Length == 0 || string.Join('\n', result.OutputLines) == expectedOutput,
-                    $"{name}, ordo{host}# {command}\nprinted {string.Join('\n', result.OutputLines)}\nand not {expectedOutput}"
+                    $"{name}, ordo{host}# {command}\nprinted {string.Join('\n', result.OutputLines)}\n"
+                        + $"instead of {expectedOutput}"
                 );
                 if (
                     command.StartsWith("cd", StringComparison.Ordinal)
                     || command.StartsWith("export ", StringComparison.Ordinal)
                 )
                 {
-                    preamble.Add(command); // It holds for what is typed there from then on.
+                    preamble.Add(command); // Later commands on this host need the same directory and variables.
                 }
             }
         }

@@ -1,11 +1,16 @@
 #!/usr/bin/env bash
-# Machines for a test: the Debian of this one with a systemd, files and processes of their own each, and one network between them, 10.0.0.1 and so on.
-# Started by `unshare --fork --kill-child --pid --net --mount`, with whose process all of them end.
-# hosts.sh ROOTS CGROUPS COUNT ORDO DOTNET: where their files and their control groups are, how many, and what each has as /opt/ordo and /opt/dotnet.
+# Simulates hosts for a test. They share this machine's programs and one network (10.0.0.1 and up), but each has its
+# own systemd, files and processes. Run it with `unshare --fork --kill-child --pid --net --mount`, so that all hosts
+# stop when unshare exits.
+#
+# Usage: hosts.sh ROOTS CGROUPS COUNT ORDO DOTNET
+# ROOTS and CGROUPS are the parent directories of the hosts' file systems and control groups. COUNT is the number of
+# hosts. ORDO and DOTNET are mounted as /opt/ordo and /opt/dotnet.
 set -euo pipefail
 roots=$1 cgroups=$2 count=$3 ordo=$4 dotnet=$5
 
-# Becomes machine $1. What belongs to the kernel and not to a machine can be read and not changed: a start of systemd would set it anew.
+# Replaces this process with the systemd of host $1. Kernel settings are mounted read-only, because systemd would
+# otherwise change them for the real machine.
 start_host() {
   local root=$roots/$1 name
   hostname "ordo$1"

@@ -1,7 +1,7 @@
 namespace Ordo.Samples.Tests;
 
 /// <summary>
-/// Three web programs with the same switches: a change at one is seen at all, and survives whatever becomes of them.
+/// Tests that a feature switch is replicated across three instances of the sample and survives their crashes.
 /// </summary>
 public sealed class FeatureSwitchesSampleTests : IDisposable
 {
@@ -19,7 +19,8 @@ public sealed class FeatureSwitchesSampleTests : IDisposable
         await WaitForFeatureSwitchValueAsync(clients, "true");
 
         await programs[0].KillAsync();
-        Assert.Equal("true", await SetFeatureSwitchAsync(clients[1], "dark-mode", on: true)); // What it was before, as every program knows it.
+        // The response contains the previous value of the switch.
+        Assert.Equal("true", await SetFeatureSwitchAsync(clients[1], "dark-mode", on: true));
         Assert.Equal("true", await SetFeatureSwitchAsync(clients[2], "dark-mode", on: false));
         await Task.WhenAll(programs[1..].Select(program => program.KillAsync()));
 

@@ -4,11 +4,11 @@ using System.Text.Json.Nodes;
 
 namespace Ordo.Samples.Tests;
 
-/// <summary>What users download carries their programs, without anything else of this repository.</summary>
+/// <summary>Tests that applications can be built from the NuGet packages alone.</summary>
 [Tier(TestTier.All)]
 public sealed class NuGetPackageTests : IDisposable
 {
-    /// <summary>A version that no machine has among its packages.</summary>
+    /// <summary>A version that is not in any package cache.</summary>
     private static readonly string PackageVersion = $"0.0.0-test.{Environment.ProcessId}";
 
     private readonly TemporaryFolder _folder = new();
@@ -124,8 +124,8 @@ public sealed class NuGetPackageTests : IDisposable
     }
 
     /// <summary>
-    /// The sample with packages in place of the projects beside it. What others publish comes from where this
-    /// repository's own build has it: nothing is downloaded.
+    /// Copies the Shop sample and replaces its project references with package references. Third-party packages come
+    /// from the local NuGet cache.
     /// </summary>
     private void CopyShopSampleUsingPackages(string folder)
     {
@@ -184,7 +184,7 @@ public sealed class NuGetPackageTests : IDisposable
 
     private static async Task RunDotnetAsync(string folder, string[] arguments)
     {
-        // A node that stays would hold the output open.
+        // MSBuild nodes that outlive the build would keep its output open.
         var result = await TestChildProcess.RunAsync(
             folder,
             "dotnet",

@@ -4,30 +4,28 @@ using System.Net.Http.Json;
 
 namespace Ordo.Samples.Tests;
 
-/// <summary>
-/// A sample as a process of its own, with a folder as its content root. It ends with the object at the latest.
-/// </summary>
+/// <summary>Runs a sample as a child process with its own content root. Disposal kills the process.</summary>
 internal sealed class SampleAppProcess : IAsyncDisposable
 {
     private readonly TestChildProcess _process;
 
     private SampleAppProcess(TestChildProcess process) => _process = process;
 
-    /// <summary>What it has told so far, on standard output and then on standard error.</summary>
+    /// <summary>The lines of standard output so far, followed by those of standard error.</summary>
     public IEnumerable<string> AllOutputLines => _process.OutputLines.Concat(_process.ErrorLines);
 
-    /// <summary>Starts a sample from where it was built, in a folder that is made when it is missing.</summary>
+    /// <summary>Starts a sample that was built with the tests. Creates the folder if necessary.</summary>
     public static SampleAppProcess Start(string name, string folder, params IReadOnlyList<string> arguments) =>
         StartProgram(Repository.GetExecutablePath(name, name), folder, arguments);
 
-    /// <summary>The same with one that was built elsewhere.</summary>
+    /// <summary>Starts a sample by the path of its executable.</summary>
     public static SampleAppProcess StartProgram(
         string program,
         string folder,
         params IReadOnlyList<string> arguments
     ) => new(TestChildProcess.Start(Directory.CreateDirectory(folder).FullName, program, arguments));
 
-    /// <summary>Leaves a sequence of the member at a port with one id, the last one there is.</summary>
+    /// <summary>Recreates a sequence so that it starts at the highest possible ID.</summary>
     public static async Task RecreateSequenceWithOneIdLeftAsync(int apiPort, string sequence)
     {
         using var api = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{apiPort}") };
@@ -41,11 +39,11 @@ internal sealed class SampleAppProcess : IAsyncDisposable
         created.EnsureSuccessStatusCode();
     }
 
-    /// <summary>The next line of its standard output that contains a text.</summary>
+    /// <summary>Waits for the next line of standard output that contains the text.</summary>
     public Task<string> WaitForOutputLineAsync(string text) =>
         _process.WaitForNextOutputLineAsync(line => line.Contains(text, StringComparison.Ordinal), text);
 
-    /// <summary>Where it serves web pages; waits until it does.</summary>
+    /// <summary>Waits until the sample is listening, and returns an HTTP client for it.</summary>
     public async Task<HttpClient> WaitForUrlAndCreateClientAsync()
     {
         var line = await WaitForOutputLineAsync("Now listening on: ");
@@ -56,17 +54,17 @@ internal sealed class SampleAppProcess : IAsyncDisposable
         };
     }
 
-    /// <summary>The number behind the last space of the next line with a text.</summary>
+    /// <summary>Waits for the next line that contains the text, and returns the number at its end.</summary>
     public async Task<long> WaitForPrintedNumberAsync(string text) =>
         long.Parse((await WaitForOutputLineAsync(text)).Split(' ')[^1], CultureInfo.InvariantCulture);
 
-    /// <summary>Asks it to end, as a service manager does, and gives its exit code.</summary>
+    /// <summary>Sends SIGTERM and returns the exit code.</summary>
     public Task<int> StopAsync() => _process.TerminateAndWaitAsync();
 
-    /// <summary>Its exit code, once it has ended by itself.</summary>
+    /// <summary>Waits for the sample to exit and returns the exit code.</summary>
     public Task<int> WaitForExitAsync() => _process.WaitForExitAsync();
 
-    /// <summary>Ends it without a word, as a crash does.</summary>
+    /// <summary>Sends SIGKILL to simulate a crash.</summary>
     public Task KillAsync() => _process.KillAndWaitAsync();
 
     public ValueTask DisposeAsync() => _process.DisposeAsync();

@@ -13,7 +13,7 @@ using Ordo.Testing;
 namespace Ordo.Samples.Tests;
 
 /// <summary>
-/// The shop as users of Ordo test their own programs: whole, inside a test, with its member in memory.
+/// Tests the Shop sample in process with an in-memory member, as users would test their own applications.
 /// </summary>
 [Tier(TestTier.Default)]
 public sealed class ShopInMemoryTests : IDisposable
@@ -27,7 +27,8 @@ public sealed class ShopInMemoryTests : IDisposable
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData("Ordo:data=real-data", "Ordo:listen=192.0.2.1", "Ordo:apiPort=7410")] // An address that no machine has: a port would fail the start.
+    // The address is reserved for documentation, so any attempt to listen on it would fail.
+    [InlineData("Ordo:data=real-data", "Ordo:listen=192.0.2.1", "Ordo:apiPort=7410")]
     [InlineData(
         "Ordo:member=2",
         "Ordo:cluster:members:0:id=1",
@@ -35,7 +36,7 @@ public sealed class ShopInMemoryTests : IDisposable
         "Ordo:cluster:members:1:id=2",
         "Ordo:cluster:members:1:address=192.0.2.2"
     )]
-    [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")] // The shop takes the client of a cluster then.
+    [InlineData("Ordo:Endpoints:0=192.0.2.1:7410")] // This setting makes the shop register a remote client.
     public async Task In_memory_member_uses_no_files_or_ports_regardless_of_configuration(params string[] settings)
     {
         using var shop = CreateShopAppFactory(settings);

@@ -5,7 +5,9 @@ using Microsoft.Data.Sqlite;
 
 namespace Ordo.Samples.Tests;
 
-/// <summary>The shop as a process: its invoices have no gap, whatever becomes of its transactions.</summary>
+/// <summary>
+/// Runs the Shop sample as a process, and checks that failed transactions leave no gaps in its invoice numbers.
+/// </summary>
 public sealed class ShopTests : IDisposable
 {
     private const string FailInsertsTriggerSql =
@@ -53,7 +55,8 @@ public sealed class ShopTests : IDisposable
 
         Assert.Single(await ListBillingDocumentsAsync(http));
         ExecuteSql("DROP TRIGGER reject_insert");
-        Assert.Equal(FormatBillingDocumentNumber(3), (await PlaceOrderAndGetInvoiceAsync(http, "o-3")).Number); // 2 belongs to the order that failed, whoever comes meanwhile.
+        // Number 2 stays reserved for the failed order.
+        Assert.Equal(FormatBillingDocumentNumber(3), (await PlaceOrderAndGetInvoiceAsync(http, "o-3")).Number);
         Assert.Equal(FormatBillingDocumentNumber(2), (await PlaceOrderAndGetInvoiceAsync(http, "o-2")).Number);
         Assert.Equal(
             [FormatBillingDocumentNumber(1), FormatBillingDocumentNumber(2), FormatBillingDocumentNumber(3)],
@@ -92,7 +95,7 @@ public sealed class ShopTests : IDisposable
         }
 
         using var retry = await PostOrderAsync(http, "o-1");
-        Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode); // An order that was given up is not placed by sending it again.
+        Assert.Equal(HttpStatusCode.Conflict, retry.StatusCode); // A retry must not place a canceled order.
         Assert.Equal(FormatBillingDocumentNumber(3), (await PlaceOrderAndGetInvoiceAsync(http, "o-3")).Number);
         Assert.Equal(
             [FormatBillingDocumentNumber(2), FormatBillingDocumentNumber(1, "CN"), FormatBillingDocumentNumber(3)],
@@ -215,7 +218,7 @@ public sealed class ShopTests : IDisposable
             TestCancellationToken
         );
 
-    /// <summary>A number of this year, which is that of the machine's time zone.</summary>
+    /// <summary>Formats a document number for the current year in the local time zone.</summary>
     private static string FormatBillingDocumentNumber(long id, string kind = "INV") =>
         $"{kind}-{DateTime.Now.Year}-{id:00000}";
 
@@ -229,13 +232,13 @@ public sealed class ShopTests : IDisposable
     private static async Task<IReadOnlyList<BillingDocument>> ListBillingDocumentsAsync(HttpClient http) =>
         (await http.GetFromJsonAsync<List<BillingDocument>>("/documents", TestCancellationToken))!;
 
-    /// <summary>Changes the shop's database behind its back, as a fault does.</summary>
+    /// <summary>Changes the shop's database directly, to inject or remove a fault.</summary>
     private void ExecuteSql(string sql)
     {
         using var connection = new SqliteConnection($"Data Source={Path.Combine(_folder["shop"], "shop.db")}");
         connection.Open();
         using var command = connection.CreateCommand();
-#pragma warning disable CA2100 // The texts are this class's own.
+#pragma warning disable CA2100 // The SQL statements are constants in this class.
         command.CommandText = sql;
 #pragma warning restore CA2100
         command.ExecuteNonQuery();

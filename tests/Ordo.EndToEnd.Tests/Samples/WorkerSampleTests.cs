@@ -1,6 +1,6 @@
 namespace Ordo.Samples.Tests;
 
-/// <summary>The worker as a process: it prints ids, with a member inside or from a cluster.</summary>
+/// <summary>Runs the Worker sample as a process, with an embedded member or an external cluster.</summary>
 public sealed class WorkerSampleTests : IDisposable
 {
     private readonly TemporaryFolder _folder = new();

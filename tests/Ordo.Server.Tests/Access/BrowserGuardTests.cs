@@ -8,7 +8,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Access;
 
-/// <summary>Requests as a browser sends them for a foreign page, and the requests that must keep working.</summary>
+/// <summary>The server rejects cross-origin browser requests and accepts legitimate ones.</summary>
 public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture member)
     : IClassFixture<BrowserGuardTests.AllowlistedMemberFixture>
 {
@@ -46,7 +46,8 @@ public sealed class BrowserGuardTests(BrowserGuardTests.AllowlistedMemberFixture
     [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: no-cors")]
     [InlineData("GET", "consumer", "Sec-Fetch-Site: cross-site|Sec-Fetch-Mode: navigate")]
     [InlineData("GET", "consumer", "Sec-Fetch-Site: none")] // A link in an email that redirects here.
-    [InlineData("GET", "consumer", "Host: 0.0.0.0:7410|" + BrowserUserAgentHeader)] // No Sec-Fetch-Site, because this is not localhost.
+    // Browsers omit Sec-Fetch-Site over HTTP unless the host is localhost.
+    [InlineData("GET", "consumer", "Host: 0.0.0.0:7410|" + BrowserUserAgentHeader)]
     [InlineData("HEAD", "CONSUMER", BrowserUserAgentHeader)]
     public async Task A_cross_origin_page_cannot_move_a_consumer_offset(string method, string parameter, string headers)
     {

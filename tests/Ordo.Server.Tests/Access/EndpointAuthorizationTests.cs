@@ -15,7 +15,7 @@ using Ordo.Server.Tests.Operations;
 
 namespace Ordo.Server.Tests.Access;
 
-/// <summary>Once there is an admin, every path of every face wants to know who asks, and whether he may.</summary>
+/// <summary>Once an admin exists, every nonpublic endpoint authenticates and authorizes its caller.</summary>
 public sealed class EndpointAuthorizationTests
 {
     private const string AdminToken = "a-token-of-more-than-20";
@@ -145,7 +145,7 @@ public sealed class EndpointAuthorizationTests
                 .Order()
         );
 
-        // Of a stream each item is judged by itself, and a right that comes or goes counts at once.
+        // Each item of a stream is authorized separately, so permission changes take effect immediately.
         using var stream = new Sequences.SequencesClient(channel).NextStream(
             CreateAuthHeaders(LimitedUserToken),
             cancellationToken: TestCancellationToken
@@ -173,7 +173,7 @@ public sealed class EndpointAuthorizationTests
     private static async Task SetLimitedUserPermissionAsync(HttpClient http, string permission = "read")
     {
         var digest = Convert.ToHexStringLower(Authenticator.HashToken(LimitedUserToken));
-        await Eventually.TrueAsync("the user is known", async () =>
+        await Eventually.TrueAsync("the permission is granted", async () =>
             await SendHttpAndGetStatusAsync(
                 http,
                 "PUT",
@@ -212,7 +212,7 @@ public sealed class EndpointAuthorizationTests
     private static Metadata CreateAuthHeaders(string? token) =>
         token is null ? [] : new Metadata { { "authorization", $"Bearer {token}" } };
 
-    /// <summary>Calls a method with an empty message, and gives how it ended.</summary>
+    /// <summary>Calls a method with an empty message and returns the status code.</summary>
     private static async Task<StatusCode> CallGrpcAndGetStatusAsync(
         GrpcChannel channel,
         Google.Protobuf.Reflection.MethodDescriptor descriptor,

@@ -3,7 +3,7 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Tests.ClientContract;
 
-/// <summary>The administrative operations that a single member can show.</summary>
+/// <summary>Tests the administrative operations that need only one member.</summary>
 public sealed class AdminContractTests(ClientContractFixture clients) : IClassFixture<ClientContractFixture>
 {
     private static CancellationToken Token => TestContext.Current.CancellationToken;

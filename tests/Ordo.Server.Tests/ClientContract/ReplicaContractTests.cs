@@ -73,9 +73,9 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
             await first.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken);
         }
 
-        await Eventually.TrueAsync("the first messages go", async () =>
+        await Eventually.TrueAsync("the messages covered by checkpoints are trimmed", async () =>
             (await topic.GetAsync(cancellationToken: TestCancellationToken))!.FirstOffset > 1
-        ); // The first messages are gone, and two checkpoints stand for them.
+        );
         await using var lateReplica = await topic.JoinAsync<CounterState>(options, TestCancellationToken);
         Assert.Equal(100, lateReplica.Read(state => state.Counters["a"]));
         Assert.Equal(100, lateReplica.AppliedOffset);
@@ -96,13 +96,16 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
             replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken)
         );
         await using var otherReplica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
-        await Eventually.TrueAsync("both are back at 1", () =>
+        await Eventually.TrueAsync("both replicas are at offset 1", () =>
             replica.AppliedOffset == 1 && otherReplica.AppliedOffset == 1
         );
-        Assert.Equal(5, otherReplica.Read(state => state.Counters["a"])); // Nothing of the half-done change is left.
+        // The partial change of the failed command has been discarded.
+        Assert.Equal(5, otherReplica.Read(state => state.Counters["a"]));
 
         await topic.SkipAsync(2, TestCancellationToken);
-        await Eventually.TrueAsync("both go on", () => replica.AppliedOffset == 2 && otherReplica.AppliedOffset == 2);
+        await Eventually.TrueAsync("both replicas reach offset 2", () =>
+            replica.AppliedOffset == 2 && otherReplica.AppliedOffset == 2
+        );
         Assert.Equal(6, await otherReplica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
         await replica.SyncAsync(TestCancellationToken);
         Assert.Equal(6, replica.Read(state => state.Counters["a"]));
@@ -115,7 +118,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         var topic = clients.GetClient(transport).GetTopic($"versions-{transport}");
         await using var replica = await topic.JoinAsync<CounterState>(cancellationToken: TestCancellationToken);
         await topic.PublishAsync("""{"name":"a","by":1,"reason":"new"}""", cancellationToken: TestCancellationToken);
-        await Eventually.TrueAsync("it says what it does not know", async () =>
+        await Eventually.TrueAsync("the replica reports the unknown field", async () =>
             (await Record.ExceptionAsync(() => replica.SyncAsync(TestCancellationToken)))?.Message.Contains(
                 "reason",
                 StringComparison.Ordinal
@@ -215,7 +218,7 @@ public sealed class ReplicaContractTests(ClientContractFixture clients) : IClass
         }
 
         Assert.True(await topic.RemoveAsync(TestCancellationToken));
-        await Eventually.TrueAsync("it has begun again", () => replica.AppliedOffset == 0);
+        await Eventually.TrueAsync("the replica has reset its state", () => replica.AppliedOffset == 0);
         Assert.Equal(1, await replica.SubmitAsync(new IncrementCommand("a", 1), TestCancellationToken));
         await replica.SyncAsync(TestCancellationToken);
         Assert.Equal(1, replica.Read(state => state.Counters["a"]));

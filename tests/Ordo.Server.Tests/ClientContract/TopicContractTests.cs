@@ -156,7 +156,8 @@ public sealed class TopicContractTests(ClientContractFixture clients) : IClassFi
             cancellationToken: TestCancellationToken
         );
         Assert.Equal("1 2 3", await ReadAsConsumerAndJoinValuesAsync(topic, 3));
-        Assert.Equal("3 4", await ReadAsConsumerAndJoinValuesAsync(topic, 2)); // The last one was not done with: nobody had asked for the next.
+        // Message 3 is delivered again, because a message is acknowledged only when the next one is requested.
+        Assert.Equal("3 4", await ReadAsConsumerAndJoinValuesAsync(topic, 2));
         Assert.Equal(4, (await topic.GetAsync(cancellationToken: TestCancellationToken))!.ConsumerOffsets["billing"]);
         await topic.SetConsumerOffsetAsync("billing", 2, allowRewind: true, TestCancellationToken);
         Assert.Equal("2", await ReadAsConsumerAndJoinValuesAsync(topic, 1));

@@ -8,7 +8,7 @@ namespace Ordo.Server.Tests.WebConsole;
 
 public sealed class MetricsHistoryTests : IDisposable
 {
-    /// <summary>What the charts of a whole hour take, however much happened.</summary>
+    /// <summary>The maximum size of one hour of chart data.</summary>
     public const int MaxResponseBytes = 30_000;
 
     private readonly FakeTimeProvider _timeProvider = new();

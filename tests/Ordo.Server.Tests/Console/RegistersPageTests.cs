@@ -2,7 +2,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.WebConsole;
 
-/// <summary>The page of the registers, as Chromium shows it.</summary>
+/// <summary>Tests the registers page in Chromium.</summary>
 [Tier(TestTier.Integration)]
 public sealed class RegistersPageTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
@@ -40,7 +40,7 @@ public sealed class RegistersPageTests(ListeningMemberFixture member) : IClassFi
         await RenderAndAssertContainsAsync("/registers?name=invoices&number=9999", "has issued no number '9999'");
     }
 
-    /// <summary>The page once this is on it.</summary>
+    /// <summary>Renders a page, asserts that it contains the expected text, and returns its HTML.</summary>
     private async Task<string> RenderAndAssertContainsAsync(string path, string expected)
     {
         Prerequisite.Require(File.Exists(ChromiumPath), "the package chromium");

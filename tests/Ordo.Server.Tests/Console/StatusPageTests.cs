@@ -52,7 +52,7 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     }
 
     /// <summary>
-    /// With the longest hour there is, and beside the lists of the cluster, which the page asks for besides.
+    /// The total includes a full hour of chart data, but not the lists that the page loads from the API.
     /// </summary>
     [Fact]
     public async Task Total_page_size_is_at_most_100_KB()
@@ -117,7 +117,8 @@ public sealed partial class StatusPageTests(SingleMemberFixture member) : IClass
     }
 
     /// <summary>
-    /// The page 360 pixels wide, with the largest figures there are. Its title tells what is wider than its place.
+    /// Creates a document that shows the status page 360 pixels wide with very large values. The document's title lists
+    /// the elements that overflow.
     /// </summary>
     private async Task<string> CreatePhoneWidthTestHtmlAsync()
     {

@@ -6,7 +6,7 @@ using Ordo.Server.Embedded;
 
 namespace Ordo.Server.Tests.Embedded;
 
-/// <summary>How the in-process client behaves when its member shuts down.</summary>
+/// <summary>Tests how the in-process client behaves when its member shuts down.</summary>
 public sealed class EmbeddedClientTests : IAsyncDisposable
 {
     private readonly EmbeddedHostHarness _hosts = new();
@@ -28,7 +28,7 @@ public sealed class EmbeddedClientTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Shutdown_under_load_tells_every_caller_whether_it_got_an_ID()
+    public async Task Shutdown_under_load_leaves_no_outcome_unknown()
     {
         var host = await StartPatientHostAsync();
         var orders = EmbeddedHostHarness.GetOrdoClient(host).GetSequence("orders");

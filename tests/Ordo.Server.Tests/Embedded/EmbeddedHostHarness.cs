@@ -6,17 +6,17 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Embedded;
 
-/// <summary>Programs of the generic host with a member inside, below one directory.</summary>
+/// <summary>Creates hosts that each embed a member, with their data in one temporary directory.</summary>
 internal sealed class EmbeddedHostHarness : IAsyncDisposable
 {
     private readonly TemporaryFolder _temporaryFolder = new();
     private readonly List<IHost> _hosts = [];
 
-    /// <summary>The content root of a program.</summary>
+    /// <summary>Creates and returns the content root directory of a host.</summary>
     public string GetContentRoot(int hostNumber = 1) =>
         Directory.CreateDirectory(_temporaryFolder[$"program-{hostNumber}"]).FullName;
 
-    /// <summary>A program that is not started.</summary>
+    /// <summary>Builds a host without starting it.</summary>
     public IHost BuildHost(
         Dictionary<string, string?>? configuration = null,
         Action<OrdoMemberOptions>? configure = null,
@@ -35,7 +35,7 @@ internal sealed class EmbeddedHostHarness : IAsyncDisposable
         return host;
     }
 
-    /// <summary>A program that runs.</summary>
+    /// <summary>Builds and starts a host.</summary>
     public async Task<IHost> StartHostAsync(
         Dictionary<string, string?>? configuration = null,
         Action<OrdoMemberOptions>? configure = null,

@@ -11,9 +11,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Embedded;
 
-/// <summary>
-/// A member inside a program: with nothing set, with ports, as one of several, and when it cannot go on.
-/// </summary>
+/// <summary>Tests the defaults, ports, clustering and failures of an embedded member.</summary>
 public sealed class EmbeddedMemberTests : IAsyncDisposable
 {
     private readonly EmbeddedHostHarness _embeddedHostHarness = new();
@@ -191,7 +189,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
     [Fact]
     public async Task Health_check_reports_whether_the_member_can_serve_requests()
     {
-        // Alone it leads at once: the time-outs only bound how long a barrier may take on a busy machine.
+        // A single member becomes leader immediately. The long timeouts only give the readiness check enough time on a
+        // busy machine.
         var singleMemberHost = await _embeddedHostHarness.StartHostAsync(
             new() { ["Ordo:election:timeoutMinMs"] = "5000", ["Ordo:election:timeoutMaxMs"] = "10000" },
             configureServices: services => services.AddHealthChecks().AddOrdoMember()
@@ -236,8 +235,8 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         var exitCode = Environment.ExitCode;
         disk.InjectFlushFailure();
 
-        // Whether its own flush failed, or one of the member's before it, is a race: its outcome is unknown then, or
-        // nothing was done.
+        // If the request's own flush fails, its outcome is unknown. If an earlier flush fails first, the request is
+        // unavailable.
         var failure = await Assert.ThrowsAnyAsync<OrdoException>(async () =>
             await orders.NextAsync(TestCancellationToken)
         );
@@ -328,7 +327,7 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _embeddedHostHarness.DisposeAsync();
 
-    /// <summary>The warnings of a program that starts and ends.</summary>
+    /// <summary>Starts and stops a host, and returns the warnings and errors that it logged.</summary>
     private async Task<List<string>> RunHostAndGetWarningsAsync(Action<OrdoMemberOptions>? configure = null)
     {
         var log = new FakeLoggerProvider();
@@ -358,7 +357,6 @@ public sealed class EmbeddedMemberTests : IAsyncDisposable
         return settings;
     }
 
-    /// <summary>Takes an id in its first moment and one in its last.</summary>
     private sealed class AllocateIdOnStartAndStopService : IHostedService
     {
         private ISequence? _sequence;

@@ -6,10 +6,11 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.Embedded;
 
-/// <summary>A program with a member inside watches it with whatever it watches itself.</summary>
+/// <summary>An application can collect the metrics of its embedded member with its own telemetry.</summary>
 public sealed class EmbeddedMetricsTests : IAsyncDisposable
 {
-    private const int UniqueMemberId = 201; // No other test has it: a listener hears the members of all tests that run beside.
+    // A listener receives the metrics of all concurrent tests, so no other test may use this ID.
+    private const int UniqueMemberId = 201;
 
     private readonly EmbeddedHostHarness _embeddedHostHarness = new();
 
@@ -68,7 +69,7 @@ public sealed class EmbeddedMetricsTests : IAsyncDisposable
         Assert.True(measurementCount > 1);
     }
 
-    /// <summary>Takes the last value of each metric of that member.</summary>
+    /// <summary>Records the latest value of each integer metric of the member under test.</summary>
     private sealed class FakeMetricExporter : BaseExporter<Metric>
     {
         public ConcurrentDictionary<string, long> LastValues { get; } = [];

@@ -4,7 +4,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Embedded;
 
-/// <summary>The section <c>Ordo</c> of a program: its defaults, its rules, and what it says of a wrong value.</summary>
+/// <summary>Tests the defaults, validation and error messages of the <c>Ordo</c> configuration section.</summary>
 public sealed class EmbeddedOptionsLoaderTests
 {
     private const string ContentRoot = "/app";

@@ -6,9 +6,8 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// The two kinds of failure as clients of gRPC see them (INVARIANTS 15), on real ports and with real members; and
-/// clients
-/// that do not play along.
+/// Tests how real members report "unavailable" and "outcome unknown" over gRPC, and how they handle clients that stop
+/// reading or cancel.
 /// </summary>
 public sealed class GrpcFailureTests
 {
@@ -142,7 +141,8 @@ public sealed class GrpcFailureTests
         const int FrameCount = 100;
         const int ItemsPerFrame = 1000;
 
-        // 8192 without an answer sent, and what two buffers of 64 KiB hold of answers of 10 bytes and more.
+        // A stream allows 8,192 outstanding items. In addition, two 64 KiB buffers hold replies of at least 10 bytes
+        // each.
         const int MaxBufferedItems = 8192 + (2 * 64 * 1024 / 10);
         await using var cluster = new TestCluster(1);
         await cluster.StartMemberAsync(1);
@@ -217,7 +217,7 @@ public sealed class GrpcFailureTests
         using var channel = CreateChannel(cluster, leader);
         using (var call = CreateSequencesClient(channel).NextStream(cancellationToken: TestCancellationToken))
         {
-            // The one that is one too many is answered: then the others wait.
+            // The reply to the item over the limit shows that the other items are pending.
             await call.RequestStream.WriteAsync(
                 new NextFrame
                 {
@@ -259,9 +259,8 @@ public sealed class GrpcFailureTests
     private static Sequences.SequencesClient CreateSequencesClient(GrpcChannel channel) => new(channel);
 
     /// <summary>
-    /// Two members, of which a leader stays leader for long once it is alone: it resigns after an election time-out
-    /// without a majority, and that is far above what a test does until then on a busy machine. Its price is the wait
-    /// for the first election.
+    /// Creates two members with a long election timeout. A leader without a quorum steps down after that timeout, so it
+    /// must outlast the test's requests on a busy machine. This also delays the first election.
     /// </summary>
     private static TestCluster CreateClusterWithLongElectionTimeout(TimeSpan deadline) =>
         new(2)

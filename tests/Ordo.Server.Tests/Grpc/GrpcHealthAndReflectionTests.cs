@@ -7,7 +7,7 @@ using ServingStatus = Grpc.Health.V1.HealthCheckResponse.Types.ServingStatus;
 
 namespace Ordo.Server.Tests.Grpc;
 
-/// <summary>The two standard services of gRPC on the API port of real members.</summary>
+/// <summary>Tests the standard gRPC health and reflection services on the API port.</summary>
 public sealed class GrpcHealthAndReflectionTests
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
@@ -115,8 +115,8 @@ public sealed class GrpcHealthAndReflectionTests
         );
 
     /// <summary>
-    /// Reads on until a status is told: on a busy machine the two members lose each other for a moment, and the watch
-    /// tells that too.
+    /// Reads until the watch reports the expected status. On a busy machine, the members can lose their quorum briefly,
+    /// which causes additional updates.
     /// </summary>
     private static async Task WaitForServingStatusAsync(
         AsyncServerStreamingCall<HealthCheckResponse> watch,

@@ -8,7 +8,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// What proto/ordo/v1 promises, as clients of other implementations of gRPC see it: codes, reasons, deadlines, limits.
+/// Tests the status codes, reasons, deadlines and limits of the gRPC API with Python and Node.js clients.
 /// </summary>
 [Tier(TestTier.Integration)]
 public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clients)
@@ -194,7 +194,8 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
                 cluster: cluster
             )
         );
-        Assert.Contains(status, new[] { (StatusCode.DeadlineExceeded, ""), (StatusCode.Unavailable, "unavailable") }); // Whichever side's clock is first.
+        // The status depends on whether the client or the server reaches the deadline first.
+        Assert.Contains(status, new[] { (StatusCode.DeadlineExceeded, ""), (StatusCode.Unavailable, "unavailable") });
     }
 
     private Task<JsonNode> CallNextRpcAsync(string language, object request) =>
@@ -212,7 +213,8 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
         ((StatusCode)(int)result["code"]!, (string)result["reason"]!);
 
     /// <summary>
-    /// A member on a real port, and a program of each implementation, which skips the tests where it cannot be had.
+    /// Runs a member on a real port and one client process for each language. A test is skipped if its gRPC library is
+    /// not installed.
     /// </summary>
     public sealed class InteropClientsFixture : IAsyncLifetime
     {
@@ -237,7 +239,7 @@ public sealed class GrpcInteropTests(GrpcInteropTests.InteropClientsFixture clie
             await _cluster.DisposeAsync();
         }
 
-        /// <summary>Makes a call; how it ended comes back, with its replies.</summary>
+        /// <summary>Calls a method and returns its status and replies.</summary>
         internal async Task<JsonNode> CallRpcFromLanguageAsync(
             string language,
             string method,

@@ -7,7 +7,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
 
-/// <summary>How much the gRPC face takes from anybody: what our own clients send at most, and not much more.</summary>
+/// <summary>The gRPC API accepts the largest requests that Ordo's clients send, and rejects oversized ones.</summary>
 public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private const string SequencesServicePath = "/ordo.v1.Sequences/";
@@ -36,7 +36,8 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     [InlineData("Create")]
     public async Task Malformed_message_returns_InvalidArgument(string method)
     {
-        var invalidUtf8 = new BytesValue { Value = ByteString.CopyFrom(0xFF, 0xFE) }; // Where a text or a message stands.
+        // Field 1 of each request is a string or a message, and these bytes are invalid as either.
+        var invalidUtf8 = new BytesValue { Value = ByteString.CopyFrom(0xFF, 0xFE) };
         var result = await _rawGrpcClient.CallAsync(SequencesServicePath + method, invalidUtf8);
         Assert.Equal(((int)StatusCode.InvalidArgument, "invalid"), (result.StatusCode, result.OrdoReasonTrailer));
     }
@@ -92,7 +93,7 @@ public sealed class GrpcLimitTests(SingleMemberFixture member) : IClassFixture<S
     }
 
     /// <summary>
-    /// A message of exactly so many bytes, which every method can parse: a field that none of them knows.
+    /// Creates a message of an exact size. It contains only an unknown field, so every method can parse it.
     /// </summary>
     private static NextRequest CreatePaddedRequest(int bytes)
     {

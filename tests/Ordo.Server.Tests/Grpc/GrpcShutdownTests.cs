@@ -12,8 +12,8 @@ using Ordo.Server.Tests.Runtime;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// A member that stops ends every stream with a status of its own. Without a socket: the client of .NET may lose a
-/// status that a reset follows.
+/// A stopping member ends every stream with an explicit status. These tests use no sockets, because the .NET client can
+/// lose a status that is followed by a reset.
 /// </summary>
 public sealed class GrpcShutdownTests
 {

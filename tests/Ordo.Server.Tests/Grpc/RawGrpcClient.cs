@@ -8,7 +8,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Grpc;
 
-/// <summary>How a call ended, with its word, and the messages that came.</summary>
+/// <summary>The status, Ordo error code and response messages of a call.</summary>
 internal sealed record GrpcCallResult(
     int StatusCode,
     string StatusDetail,
@@ -16,16 +16,14 @@ internal sealed record GrpcCallResult(
     IReadOnlyList<byte[]> ResponseMessages
 );
 
-/// <summary>
-/// Calls methods of a member as bytes: what the face understands is the wire, whatever our own client sends.
-/// </summary>
+/// <summary>Sends gRPC calls as raw HTTP/2 requests, to test the wire format without a client library.</summary>
 internal sealed class RawGrpcClient(SingleMemberFixture member)
 {
     private const int MessageHeaderSizeInBytes = 5;
 
     private readonly HttpClient _http = ((TestServer)member.Services.GetRequiredService<IServer>()).CreateClient();
 
-    /// <summary>A call that must end well, with its one message.</summary>
+    /// <summary>Calls a method, asserts that it succeeds, and returns its only response.</summary>
     public async Task<T> CallUnaryAsync<T>(string path, IMessage request)
         where T : IMessage<T>, new()
     {
@@ -36,7 +34,7 @@ internal sealed class RawGrpcClient(SingleMemberFixture member)
         return reply;
     }
 
-    /// <summary>A call of any kind whose messages are all known before.</summary>
+    /// <summary>Calls a unary or streaming method, and sends all request messages at once.</summary>
     public async Task<GrpcCallResult> CallAsync(string path, params IMessage[] messages)
     {
         var body = new MemoryStream();

@@ -9,7 +9,7 @@ using SessionRequest = Ordo.Protocol.V1.SessionRequest;
 
 namespace Ordo.Server.Tests.Grpc;
 
-/// <summary>The gRPC face: what proto/ordo/v1 says, call by call.</summary>
+/// <summary>Tests the gRPC Sequences service against its definition in proto/ordo/v1.</summary>
 public sealed class SequencesServiceTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private const string SequencesServicePath = "/ordo.v1.Sequences/";

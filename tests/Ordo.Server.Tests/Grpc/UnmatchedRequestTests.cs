@@ -6,7 +6,7 @@ using Ordo.Server.Tests.Hosting;
 namespace Ordo.Server.Tests.Grpc;
 
 /// <summary>
-/// Requests beside the methods of the gRPC face: clients of gRPC get its status, everybody else what HTTP has for it.
+/// A request that matches no endpoint gets a gRPC status if it is a gRPC call, and an HTTP status otherwise.
 /// </summary>
 public sealed class UnmatchedRequestTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {

@@ -1,4 +1,5 @@
-// Calls a member with @grpc/grpc-js: node interop_client.js <file descriptor in Base64>…. What it reads and prints is that of interop_client.py.
+// Calls a member with @grpc/grpc-js: node interop_client.js <file descriptor in Base64>….
+// The input and output formats are the same as in interop_client.py.
 'use strict';
 const readline = require('readline');
 const grpc = require('@grpc/grpc-js');
@@ -33,7 +34,7 @@ function call({ address, method, kind, messages, timeout, compress }) {
       messages.forEach((message) => rpc.write(message));
       rpc.end();
     }
-    rpc.on('error', () => {}); // The status tells the same.
+    rpc.on('error', () => {}); // The status event also reports the error.
     rpc.on('status', ({ code, details, metadata: trailers }) =>
       setImmediate(() => resolve({ code, detail: details, reason: trailers.get('ordo-reason')[0] ?? '', replies })));
   });

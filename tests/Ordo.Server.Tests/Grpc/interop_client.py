@@ -1,6 +1,7 @@
 """Calls a member with python3-grpcio: python3 interop_client.py <file descriptor in Base64>….
 
-Reads lines of JSON, {"address", "method", "kind", "messages", "timeout", "compress"}, and answers each with a line of JSON: the code, its text, the reason, the replies.
+Each input line is a JSON object with the fields address, method, kind, messages, timeout and compress.
+Each output line is a JSON object with the fields code, detail, reason and replies.
 """
 import base64
 import json

@@ -136,7 +136,7 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
     public async Task Wiped_quorum_of_a_named_cluster_does_not_bootstrap_a_duplicate()
     {
         await BootstrapThreeMembersAsync("orders");
-        await Eventually.TrueAsync("member 3 remembers the others", () =>
+        await Eventually.TrueAsync("member 3 has recorded the incarnations of its peers", () =>
             Enumerable
                 .Range(1, 2)
                 .All(id =>
@@ -288,7 +288,8 @@ public sealed class DuplicateClusterTests : IAsyncDisposable
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, _memberConfigEntries[id - 1].PeerPort, TestCancellationToken);
         await client.GetStream().WriteAsync(frame.WrittenMemory, TestCancellationToken);
-        await client.GetStream().ReadExactlyAsync(new byte[1], TestCancellationToken); // The member responds after deciding.
+        // The member responds after it has processed the handshake.
+        await client.GetStream().ReadExactlyAsync(new byte[1], TestCancellationToken);
     }
 
     /// <summary>Writes a CA and one certificate that all members use.</summary>

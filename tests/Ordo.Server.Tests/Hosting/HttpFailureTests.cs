@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>The two kinds of failure as callers see them, on real ports and with real members.</summary>
+/// <summary>Tests how real members report "unavailable" and "outcome unknown" over HTTP.</summary>
 public sealed class HttpFailureTests
 {
     private static readonly TimeSpan ShortRequestDeadline = TimeSpan.FromMilliseconds(100);
@@ -76,8 +76,8 @@ public sealed class HttpFailureTests
     {
         await using var cluster = new TestCluster(2)
         {
-            // The leader stays leader once it is alone for far longer than the request takes on a busy machine. Its
-            // price is the wait for the first election.
+            // The long election timeout keeps the leader from stepping down during the request, even on a busy machine.
+            // It also delays the first election.
             ConfigureOptions = options =>
                 options with
                 {

@@ -2,7 +2,7 @@ using Ordo.Client;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>The client library and a real member, between which an answer is lost.</summary>
+/// <summary>Tests the client library against a real member whose response is lost.</summary>
 public sealed class LostResponseTests
 {
     private static CancellationToken TestCancellationToken => TestContext.Current.CancellationToken;
@@ -29,7 +29,7 @@ public sealed class LostResponseTests
         var pending = invoices.NextAsync(1, "order-1", TestCancellationToken).AsTask();
         while ((long)(await api.GetAsync("/v1/sequences/invoices")).BodyJson["last"]! < 2)
         {
-            // The member has not given the id yet.
+            // The member has not issued the ID yet.
         }
 
         proxy.BreakConnections();

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>Starting and stopping: what keeps a member from starting is one line that says what to do.</summary>
+/// <summary>Tests startup and shutdown. A startup failure must produce a one-line, actionable error.</summary>
 public sealed class MemberStartAndStopTests
 {
     [Fact]
@@ -80,7 +80,7 @@ public sealed class MemberStartAndStopTests
     [Fact]
     public async Task Nonlocal_listen_address_fails_startup_with_an_actionable_error()
     {
-        // 192.0.2.1 is kept for documentation (RFC 5737): no machine has it.
+        // 192.0.2.1 is reserved for documentation (RFC 5737), so it is not a local address.
         await using var cluster = new TestCluster(1)
         {
             ConfigureOptions = options => options with { ListenAddress = "192.0.2.1" },
@@ -122,7 +122,7 @@ public sealed class MemberStartAndStopTests
         var segment = Directory.GetFiles(cluster.MemberConfigEntries[0].Data, "wal-*").Single();
         await using (var log = File.OpenWrite(segment))
         {
-            log.Write(new byte[64]); // The head of the segment.
+            log.Write(new byte[64]); // Overwrites the segment header.
         }
 
         await using var server = cluster.BuildUnstartedMember(1);
@@ -188,7 +188,7 @@ public sealed class MemberStartAndStopTests
         }
     }
 
-    /// <summary>The answer, or null when the member had left its port before there was a connection.</summary>
+    /// <summary>Returns the response, or null if the member closed its port before the client connected.</summary>
     private static async Task<TestHttpResponse?> IgnoreConnectionErrorAsync(Task<TestHttpResponse> request)
     {
         try

@@ -5,9 +5,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>
-/// What no well-behaved client sends, on real ports: one answer to that connection, and nobody else notices.
-/// </summary>
+/// <summary>Malformed and unusual requests get a response and do not affect other connections.</summary>
 public sealed class RawHttpTests
 {
     [Theory]
@@ -188,8 +186,7 @@ public sealed class RawHttpTests
         response.Split("\r\n\r\n", 2) is [var headers, var body] ? (headers, body) : (response, "");
 
     /// <summary>
-    /// The lines of a head that two equal requests share: not the time, and not how the length of a body is told that
-    /// comes in pieces.
+    /// Returns the header lines except Date and Transfer-Encoding, which can differ between GET and HEAD.
     /// </summary>
     private static IEnumerable<string> GetStableHeaders(string headers) =>
         headers
@@ -206,9 +203,7 @@ public sealed class RawHttpTests
         return socket;
     }
 
-    /// <summary>
-    /// Sends a request on a connection that stays open, and reads until a part of the answer is there.
-    /// </summary>
+    /// <summary>Sends a GET request and reads until the expected text arrives. The connection stays open.</summary>
     private static async Task AssertGetSucceedsAsync(
         Socket socket,
         string path = "/health/live",
@@ -224,12 +219,12 @@ public sealed class RawHttpTests
         while (!response.Contains(expectedText, StringComparison.Ordinal))
         {
             var count = await socket.ReceiveAsync(buffer, TestContext.Current.CancellationToken);
-            Assert.True(count > 0, $"The answer ended without {expectedText}: {response}");
+            Assert.True(count > 0, $"The response ended without {expectedText}: {response}");
             response += Encoding.Latin1.GetString(buffer, 0, count);
         }
     }
 
-    /// <summary>Sends bytes, and gives all that is answered until the other side closes.</summary>
+    /// <summary>Sends a raw request and returns everything received until the server closes the connection.</summary>
     private static async Task<string> SendRawAndReadUntilClosedAsync(int port, string request)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -247,7 +242,7 @@ public sealed class RawHttpTests
         catch (SocketException failure)
             when (failure.SocketErrorCode == SocketError.ConnectionReset && response.Length > 0)
         {
-            // Closed with bytes of the request unread: what was answered before is here all the same.
+            // Closing a socket with unread request bytes causes a reset. The response has already arrived.
         }
 
         return response.ToString();

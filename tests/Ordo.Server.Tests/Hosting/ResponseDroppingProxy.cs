@@ -3,10 +3,7 @@ using System.Net.Sockets;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>
-/// The way to a member, on which answers get lost when a test wants it: requests arrive, and then the connection
-/// breaks.
-/// </summary>
+/// <summary>A TCP proxy that forwards requests to a member and can drop the responses.</summary>
 internal sealed class ResponseDroppingProxy : IAsyncDisposable
 {
     private readonly int _upstreamMemberPort;
@@ -24,11 +21,11 @@ internal sealed class ResponseDroppingProxy : IAsyncDisposable
 
     public string ListenAddress => _listener.LocalEndpoint.ToString()!;
 
-    /// <summary>From now on nothing comes back, until <see cref="BreakConnections"/>.</summary>
+    /// <summary>Drops all responses until <see cref="BreakConnections"/> is called.</summary>
     public void StartDroppingResponses() =>
         _breakConnectionsSignal = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Breaks the connections whose answers were lost; later ones are sound.</summary>
+    /// <summary>Closes the connections whose responses were dropped. Later connections work normally.</summary>
     public void BreakConnections() => Interlocked.Exchange(ref _breakConnectionsSignal, null)!.SetResult();
 
     public async ValueTask DisposeAsync()

@@ -11,7 +11,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>A member with a certificate: what its API port speaks, and what stops its start.</summary>
+/// <summary>Tests TLS on the API port, and the startup errors for unusable certificates.</summary>
 public sealed class ServerTlsTests : IDisposable
 {
     private readonly TemporaryFolder _temporaryFolder = new();

@@ -10,13 +10,13 @@ using Ordo.Server.Options;
 namespace Ordo.Server.Tests.Hosting;
 
 /// <summary>
-/// A cluster of one real member with its data in a temporary directory; requests reach it without a socket.
+/// Runs a single-member cluster in a temporary directory. Requests reach it in memory, without sockets.
 /// </summary>
 public sealed class SingleMemberFixture : IAsyncLifetime
 {
     /// <summary>
-    /// One that is alone leads at once, without a time-out: they only bound how long it may take for a barrier on a
-    /// busy machine and still be ready.
+    /// A single member becomes leader immediately. The long election timeouts only give the readiness check enough time
+    /// on a busy machine.
     /// </summary>
     internal static readonly TimeSpan ElectionTimeoutMin = TimeSpan.FromSeconds(5);
 

@@ -13,14 +13,13 @@ using Ordo.Server.Tests.Multiplexing;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>Clients that ask and do not read.</summary>
+/// <summary>Tests clients that send requests but do not read the responses.</summary>
 public sealed class SlowClientTests
 {
-    /// <summary>
-    /// SETTINGS that close the windows of all streams, and GET /health/live on stream 1; names and values stand as they
-    /// are (RFC 7541 §6.2.2).
-    /// </summary>
+    /// <summary>A SETTINGS frame that sets the initial window size of all streams to zero.</summary>
     private const string ZeroWindowSettingsFrame = "\0\0\u0006\u0004\0\0\0\0\0\0\u0004\0\0\0\0";
+
+    /// <summary>GET /health/live on stream 1, with literal header fields (RFC 7541, section 6.2.2).</summary>
     private const string LivenessRequestFrame =
         "\0\0\u002c\u0001\u0005\0\0\0\u0001\u0082\u0086\0\u0005:path\u000c/health/live\0\u000a:authority\u0009localhost";
     private const string WindowUpdateFrame = "\0\0\u0004\u0008\0\0\0\0\u0001\0\0\u0010\0";
@@ -31,9 +30,10 @@ public sealed class SlowClientTests
     {
         await using var cluster = new TestCluster(1);
         var server = await cluster.StartMemberAsync(1);
+        // With a server-wide minimum rate, Kestrel would close the connection while the window is zero.
         Assert.Null(
             server.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.MinResponseDataRate
-        ); // Else Kestrel counts the time.
+        );
 
         using var slowClient = await RawTcpConnection.ConnectAsync(
             new IPEndPoint(IPAddress.Loopback, cluster.MemberConfigEntries[0].ApiPort)
@@ -104,7 +104,7 @@ public sealed class SlowClientTests
             var chunk = await connection.ReceiveAsync(1);
             Assert.True(
                 chunk.Length > 0,
-                $"The connection was cut: {Convert.ToHexString(Encoding.Latin1.GetBytes(received))}"
+                $"The connection closed after these bytes: {Convert.ToHexString(Encoding.Latin1.GetBytes(received))}"
             );
             received += chunk;
         }

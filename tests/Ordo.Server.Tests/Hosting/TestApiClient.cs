@@ -5,21 +5,21 @@ using System.Text.Json.Nodes;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>An answer: its status, its text, and the same as JSON.</summary>
+/// <summary>An HTTP response whose body has been read.</summary>
 internal sealed record TestHttpResponse(HttpStatusCode Status, string BodyText, HttpResponseMessage RawResponse)
 {
     public JsonNode BodyJson => JsonNode.Parse(BodyText)!;
 
     public string? MediaType => RawResponse.Content.Headers.ContentType?.MediaType;
 
-    /// <summary>The word for programs in a problem.</summary>
+    /// <summary>The <c>code</c> field of a problem details response.</summary>
     public string? ErrorCode => (string?)BodyJson["code"];
 
     public string? GetHeader(string name) =>
         RawResponse.Headers.TryGetValues(name, out var values) ? string.Join(",", values) : null;
 }
 
-/// <summary>Sends requests as tests write them: method, path, body, headers.</summary>
+/// <summary>Sends HTTP requests to a member and reads the complete responses.</summary>
 internal sealed class TestApiClient(HttpClient client)
 {
     public Uri BaseAddress => client.BaseAddress!;

@@ -4,7 +4,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Hosting;
 
-/// <summary>Members of one formed cluster on free ports, of which a test starts those it wants.</summary>
+/// <summary>A bootstrapped cluster on free ports. The test chooses which members to start.</summary>
 internal sealed class TestCluster : IAsyncDisposable
 {
     private readonly TemporaryFolder _temporaryDataFolder = new();
@@ -19,7 +19,7 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public IReadOnlyList<ClusterFileMember> MemberConfigEntries { get; }
 
-    /// <summary>Members from 1 on, on free ports, with their data in a folder.</summary>
+    /// <summary>Creates member entries with IDs from 1, free ports, and data directories in the given folder.</summary>
     public static IReadOnlyList<ClusterFileMember> CreateMemberConfigEntries(TemporaryFolder folder, int count) =>
         [
             .. Enumerable
@@ -33,12 +33,11 @@ internal sealed class TestCluster : IAsyncDisposable
                 )),
         ];
 
-    /// <summary>What every member runs with; a test changes it before it starts members.</summary>
+    /// <summary>Customizes the options of every member that is started afterward.</summary>
     public Func<OrdoMemberOptions, OrdoMemberOptions> ConfigureOptions { get; set; } = options => options;
 
     private bool IsSingleMember => MemberConfigEntries.Count == 1;
 
-    /// <summary>The options of a member.</summary>
     public OrdoMemberOptions GetMemberOptions(int id) =>
         ConfigureOptions(
             new OrdoMemberOptions
@@ -76,7 +75,7 @@ internal sealed class TestCluster : IAsyncDisposable
         await server!.DisposeAsync();
     }
 
-    /// <summary>Requests to one member over its port.</summary>
+    /// <summary>Creates a client for the API port of a member.</summary>
     public TestApiClient CreateApiClient(int id)
     {
         var client = new HttpClient

@@ -7,7 +7,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>Bytes that nobody meant: bodies and whole requests with random damage.</summary>
+/// <summary>Tests randomly corrupted request bodies and HTTP requests.</summary>
 public sealed class HttpFuzzTests
 {
     private const int BodyIterations = 20_000;
@@ -75,7 +75,7 @@ public sealed class HttpFuzzTests
         );
     }
 
-    /// <summary>Changes, removes, doubles or inserts a few bytes, or cuts the end off.</summary>
+    /// <summary>Changes, removes, duplicates or inserts random bytes, or removes a range of them.</summary>
     private static byte[] MutateRandomBytes(Random random, string text)
     {
         var bytes = Encoding.Latin1.GetBytes(text).ToList();
@@ -110,7 +110,8 @@ public sealed class HttpFuzzTests
     }
 
     /// <summary>
-    /// Sends the bytes and no more; gives the first piece of the answer, or nothing when the connection is cut off.
+    /// Sends the bytes and shuts down the sending side. Returns the first chunk of the response, or an empty string if
+    /// the server closes the connection.
     /// </summary>
     private static async Task<string> SendRawAndReadFirstChunkAsync(int port, byte[] bytes)
     {
@@ -129,7 +130,7 @@ public sealed class HttpFuzzTests
         }
         catch (SocketException)
         {
-            return ""; // Cut off.
+            return ""; // The server reset the connection.
         }
     }
 }

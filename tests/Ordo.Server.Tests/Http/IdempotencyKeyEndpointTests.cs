@@ -3,7 +3,10 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>On a real port: a test server has no raw request target, from which the key is read.</summary>
+/// <summary>
+/// These tests use a real port, because the key is read from the raw request target, which the in-memory test server
+/// does not provide.
+/// </summary>
 public sealed class IdempotencyKeyEndpointTests(ListeningMemberFixture member) : IClassFixture<ListeningMemberFixture>
 {
     private readonly TestApiClient _api = member.Api;

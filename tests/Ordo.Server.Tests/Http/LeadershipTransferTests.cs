@@ -5,7 +5,7 @@ using Ordo.Protocol.V1;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>An operator has another member lead.</summary>
+/// <summary>Tests leadership transfers that an operator requests.</summary>
 public sealed class LeadershipTransferTests
 {
     private const string TransferLeaderUrlPath = "/v1/cluster/transfer-leader";

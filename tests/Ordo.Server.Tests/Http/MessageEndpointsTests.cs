@@ -190,7 +190,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         await connection.SendAsync(
             "GET /v1/topics/quiet/messages?wait=5m&consumer=reader&from=1 HTTP/1.1\r\nHost: localhost\r\n\r\n"
         );
-        await Eventually.TrueAsync("the place is kept, and it waits", async () =>
+        await Eventually.TrueAsync("the long poll has stored the consumer's offset", async () =>
             (await api.GetAsync("/v1/topics/quiet")).BodyText.Contains("\"reader\":1", StringComparison.Ordinal)
         );
         await cluster.StopMemberAsync(1);
@@ -213,7 +213,8 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             ["3", "4", "5"],
             GetMessageTexts((await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer")).BodyJson)
         );
-        await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=2"); // A late confirmation.
+        // A late acknowledgment does not move the offset back.
+        await _api.GetAsync("/v1/topics/kept/messages?consumer=mailer&from=2");
         Assert.Equal("""{"mailer":3}""", (await _api.GetAsync("/v1/topics/kept")).BodyJson["readers"]!.ToJsonString());
     }
 
@@ -236,10 +237,11 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
             "The topic 'short' no longer has these messages. Continue from offset 4.",
             (string?)response.BodyJson["detail"]
         );
+        // The rejected read did not store a consumer offset.
         Assert.Equal(
             ["4", "5"],
             GetMessageTexts((await _api.GetAsync("/v1/topics/short/messages?consumer=late")).BodyJson)
-        ); // No place was kept.
+        );
     }
 
     [Fact]
@@ -329,7 +331,7 @@ public sealed class MessageEndpointsTests(SingleMemberFixture member) : IClassFi
         params (string Name, string Value)[] headers
     ) => _api.SendAsync("POST", $"/v1/topics/{topic}/messages", text, contentType, headers);
 
-    /// <summary>Publishes the numbers from 1 on.</summary>
+    /// <summary>Publishes the numbers from 1 to <paramref name="count"/> as separate messages.</summary>
     private Task<TestHttpResponse> PublishNumberedMessagesAsync(string topic, int count) =>
         _api.SendAsync(
             "POST",

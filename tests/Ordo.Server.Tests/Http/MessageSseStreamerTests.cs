@@ -11,7 +11,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>Messages as server-sent events, as a browser reads them.</summary>
+/// <summary>Tests the streaming of messages as server-sent events.</summary>
 public sealed class MessageSseStreamerTests
 {
     [Fact]
@@ -44,7 +44,7 @@ public sealed class MessageSseStreamerTests
         Assert.Equal($"id: {topicId}-3", (await resumed.ReadNextEventLinesAsync())[0]);
         await cluster.StopMemberAsync(1);
         Assert.Equal([$"id: {topicId}-3"], (await stream.ReadNextEventLinesAsync())[..1]);
-        Assert.Empty(await stream.ReadNextEventLinesAsync()); // The end.
+        Assert.Empty(await stream.ReadNextEventLinesAsync()); // The stream has ended.
         Assert.Empty(await resumed.ReadNextEventLinesAsync());
     }
 
@@ -161,7 +161,8 @@ public sealed class MessageSseStreamerTests
         for (var isKeepAliveTimer = false; !isKeepAliveTimer; )
         {
             var timer = await clock.WaitForNextCreatedTimerAsync();
-            isKeepAliveTimer = timer.DueTime == TimeSpan.FromSeconds(15); // Another one is for readers that take nothing.
+            // Skip the timer that detects clients that have stopped reading.
+            isKeepAliveTimer = timer.DueTime == TimeSpan.FromSeconds(15);
             if (isKeepAliveTimer)
             {
                 timer.Fire();
@@ -221,7 +222,7 @@ public sealed class MessageSseStreamerTests
             );
         }
 
-        /// <summary>The lines of the next event; none at the end.</summary>
+        /// <summary>Reads the lines of the next event. Returns an empty list at the end of the stream.</summary>
         public async Task<List<string>> ReadNextEventLinesAsync()
         {
             var lines = new List<string>();

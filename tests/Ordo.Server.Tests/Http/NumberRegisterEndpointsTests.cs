@@ -3,7 +3,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Http;
 
-/// <summary>Numbers as people print them, over HTTP.</summary>
+/// <summary>Tests the HTTP endpoints for formatted numbers and their registers.</summary>
 public sealed class NumberRegisterEndpointsTests(SingleMemberFixture member) : IClassFixture<SingleMemberFixture>
 {
     private readonly TestApiClient _api = member.Api;

@@ -47,7 +47,7 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
     [InlineData("""{"above":[]}""")]
     [InlineData("""{"allowNew":false}""")]
     [InlineData("""{"neverUsed":null}""")]
-    public async Task A_release_without_a_value_is_not_taken_for_a_release_of_everything(string body) =>
+    public async Task Release_without_a_value_is_rejected_instead_of_releasing_all_fences(string body) =>
         Assert.Equal("invalid", (await _api.SendAsync("POST", "/v1/cluster/release", body)).ErrorCode);
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
             var response = await _api.SendAsync(method, $"{path}?cuont=5");
             if (path == "/v1/cluster")
             {
-                Assert.Equal(HttpStatusCode.OK, response.Status); // It answers always.
+                Assert.Equal(HttpStatusCode.OK, response.Status); // The cluster status ignores unknown parameters.
                 continue;
             }
 
@@ -131,8 +131,8 @@ public sealed class RestRouteTests(SingleMemberFixture member) : IClassFixture<S
         Assert.Equal(HttpStatusCode.OK, (await _api.GetAsync(path)).Status);
 
     /// <summary>
-    /// The operations below /v1 with values in their paths: the parameters that each declares in its query, and whether
-    /// it takes a key.
+    /// Lists the operations under /v1 with sample values in their paths, their query parameters, and whether they
+    /// accept an idempotency key.
     /// </summary>
     private async IAsyncEnumerable<(
         string Method,

@@ -246,7 +246,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [Fact]
     public async Task Long_list_is_returned_completely()
     {
-        const int Count = 2345; // More than is read from the member at once.
+        const int Count = 2345; // This is more than one page.
         await Task.WhenAll(
             Enumerable
                 .Range(0, Count)
@@ -267,7 +267,7 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
     [Fact]
     public async Task Long_list_is_streamed_with_backpressure()
     {
-        // Some 500 KB of text: more than lies between a member and whoever asks.
+        // The list has about 500 KB, which exceeds the buffers between the member and the client.
         await Task.WhenAll(
             Enumerable
                 .Range(0, 2000)
@@ -352,7 +352,8 @@ public sealed class SequenceEndpointsTests(SingleMemberFixture member) : IClassF
             HttpStatusCode.BadRequest,
             (await _api.SendAsync("DELETE", "/v1/sequences/x", """{"count":1}""")).Status
         );
-        Assert.Equal(HttpStatusCode.NotFound, (await _api.SendAsync("DELETE", "/v1/sequences/x", "{}")).Status); // What many libraries send for none.
+        // Many HTTP libraries send an empty object when there is no body.
+        Assert.Equal(HttpStatusCode.NotFound, (await _api.SendAsync("DELETE", "/v1/sequences/x", "{}")).Status);
     }
 
     private async Task<IReadOnlyList<string>> ListSequenceNamesAsync(string query) =>

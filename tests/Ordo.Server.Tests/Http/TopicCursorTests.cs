@@ -83,7 +83,9 @@ public sealed class TopicCursorTests(SingleMemberFixture member) : IClassFixture
         return $"/v1/topics/{name}";
     }
 
-    /// <summary>Makes the new topic longer than the old one, so that only its ID gives it away.</summary>
+    /// <summary>
+    /// Recreates the topic with more messages, so that only the topic ID makes an old cursor invalid.
+    /// </summary>
     private async Task RecreateTopicWithMessagesAsync(string topic)
     {
         await _api.DeleteAsync(topic);

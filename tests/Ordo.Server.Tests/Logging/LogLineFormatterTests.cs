@@ -4,7 +4,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace Ordo.Server.Tests.Logging;
 
-/// <summary>How a log line looks, whatever a stranger has it say.</summary>
+/// <summary>Tests the format of log lines, including the escaping of untrusted text.</summary>
 public sealed class LogLineFormatterTests
 {
     private readonly FakeTimeProvider _timeProvider = new(new DateTimeOffset(2026, 11, 21, 12, 0, 0, TimeSpan.Zero));

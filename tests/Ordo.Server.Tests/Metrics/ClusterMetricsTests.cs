@@ -8,10 +8,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Metrics;
 
-/// <summary>
-/// Two members with a certificate, which share one process here as they do under <c>ordo up</c>. They know of each
-/// other.
-/// </summary>
+/// <summary>Runs two connected members with TLS in one process.</summary>
 public sealed class TwoMemberTlsFixture : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
@@ -64,7 +61,7 @@ public sealed class TwoMemberTlsFixture : IAsyncLifetime
             TestContext.Current.CancellationToken
         );
         response.EnsureSuccessStatusCode();
-        await Eventually.TrueAsync("member 2 told that it has everything", async () =>
+        await Eventually.TrueAsync("member 2 has caught up", async () =>
             (await GetMetricLinesAsync(1)).Contains("ordo_lag_entries{member=\"2\"} 0")
         );
     }
@@ -107,7 +104,7 @@ public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : I
     }
 
     /// <summary>
-    /// Dashboards, alerts and scripts of users name these: a figure may come, but none may go or become another.
+    /// Users' dashboards, alerts and scripts depend on these metrics, so they must not be removed or renamed.
     /// </summary>
     [Theory]
     [InlineData("docs/OPERATIONS.md", 40)]
@@ -132,7 +129,7 @@ public sealed partial class ClusterMetricsTests(TwoMemberTlsFixture fixture) : I
         Assert.Empty(referenced.Except(exported));
     }
 
-    // Names of metrics, and of labels that are written like them.
+    // Matches metric names, and label names that have the same prefixes.
     [GeneratedRegex(
         @"\b(ordo|process|dotnet|http)_[a-z_]+[a-z]\b",
         RegexOptions.ExplicitCapture,

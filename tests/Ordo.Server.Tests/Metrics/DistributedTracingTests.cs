@@ -5,7 +5,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Metrics;
 
-/// <summary>One trace leads from the program that asks to the flush that makes its ids last.</summary>
+/// <summary>One trace covers a request from the client to the flush that makes its IDs durable.</summary>
 public sealed class DistributedTracingTests : IAsyncLifetime
 {
     private readonly TestCluster _cluster = new(3);
@@ -23,7 +23,7 @@ public sealed class DistributedTracingTests : IAsyncLifetime
             Sample = (ref options) =>
                 options.Parent.TraceId == _traceId
                     ? ActivitySamplingResult.AllDataAndRecorded
-                    : ActivitySamplingResult.None, // Other tests run beside.
+                    : ActivitySamplingResult.None, // Ignore the spans of concurrent tests.
             ActivityStopped = span =>
             {
                 // A listener also receives the spans that the listeners of other tests have sampled.
@@ -39,7 +39,7 @@ public sealed class DistributedTracingTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         await Task.WhenAll(_cluster.MemberConfigEntries.Select(member => _cluster.StartMemberAsync(member.Id)));
-        await _cluster.CreateApiClient(1).PostAsync("/v1/sequences/warm/next"); // There is a leader.
+        await _cluster.CreateApiClient(1).PostAsync("/v1/sequences/warm/next"); // Waits for a leader.
     }
 
     public async ValueTask DisposeAsync()
@@ -82,7 +82,7 @@ public sealed class DistributedTracingTests : IAsyncLifetime
         await _cluster.CreateApiClient(2).PostAsync("/v1/sequences/traced/next", ("traceparent", traceParent));
         var commandSpan = Assert.Single(_completedSpans, span => span is { OperationName: "ordo.next" });
         AssertChildSpans(commandSpan);
-        await Eventually.TrueAsync("the request has ended, which it does after its answer", () =>
+        await Eventually.TrueAsync("the HTTP span has ended", () =>
             _completedSpans.Any(span => span.SpanId == commandSpan.ParentSpanId)
         );
         Assert.Single(_completedSpans, span =>
@@ -92,7 +92,9 @@ public sealed class DistributedTracingTests : IAsyncLifetime
         );
     }
 
-    /// <remarks>The library may open its session in the same trace, which is another command.</remarks>
+    /// <summary>
+    /// Checks the child spans of one command. The trace can also contain the command that opens the client's session.
+    /// </summary>
     private void AssertChildSpans(Activity commandSpan)
     {
         var children = _completedSpans

@@ -46,7 +46,8 @@ public sealed partial class MetricsTests(SingleMemberFixture member) : IClassFix
     }
 
     /// <summary>
-    /// What Prometheus itself asks for: it takes names with dots, and would call every figure otherwise if it got them.
+    /// Sends the Accept header that Prometheus uses. It allows dots in metric names, but the member must still export
+    /// the names with underscores.
     /// </summary>
     [Fact]
     public async Task OpenMetrics_format_uses_the_same_metric_names()

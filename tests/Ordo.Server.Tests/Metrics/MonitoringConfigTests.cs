@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Ordo.Server.Tests.Metrics;
 
-/// <summary>The files of deploy/ for Prometheus and Grafana, as Prometheus itself reads them.</summary>
+/// <summary>Validates the Prometheus and Grafana files in deploy/ with promtool.</summary>
 [Tier(TestTier.Integration)]
 public sealed class MonitoringConfigTests : IDisposable
 {
@@ -27,7 +27,7 @@ public sealed class MonitoringConfigTests : IDisposable
         Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
     }
 
-    /// <summary>Nothing here runs Grafana; what it would ask, Prometheus must at least understand.</summary>
+    /// <summary>Checks the syntax of the dashboard's queries without running Grafana.</summary>
     [Fact]
     public async Task Every_dashboard_query_is_valid_PromQL()
     {
@@ -59,11 +59,12 @@ public sealed class MonitoringConfigTests : IDisposable
                 new JsonObject { ["name"] = "dashboard", ["rules"] = new JsonArray([.. rules]) }
             ),
         };
+        // promtool expects YAML, which is a superset of JSON.
         await File.WriteAllTextAsync(
             _folder["rules.json"],
             rulesFile.ToJsonString(),
             TestContext.Current.CancellationToken
-        ); // JSON is YAML.
+        );
         var result = await TestChildProcess.RunAsync(_folder.Path, PromtoolPath, ["check", "rules", "rules.json"]);
         Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
     }

@@ -47,7 +47,7 @@ public sealed class OtlpExportTests : IAsyncLifetime
         {
             await cluster.StartMemberAsync(1);
             await cluster.CreateApiClient(1).PostAsync("/v1/sequences/told/next");
-            await cluster.StopMemberAsync(1); // The last figures are sent then.
+            await cluster.StopMemberAsync(1); // Stopping the member exports its final metrics.
         }
 
         var address = $"127.0.0.1:{cluster.MemberConfigEntries[0].ApiPort}";
@@ -68,7 +68,8 @@ public sealed class OtlpExportTests : IAsyncLifetime
         );
 
     /// <summary>
-    /// Takes any call of gRPC, whose texts stand in it as they are, and answers with an empty message.
+    /// Records a gRPC request as text and returns an empty message. Protobuf stores strings verbatim, so the test can
+    /// search the text for them.
     /// </summary>
     private async Task HandleExportAsync(HttpContext context)
     {

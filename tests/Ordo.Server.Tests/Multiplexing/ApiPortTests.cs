@@ -4,7 +4,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Multiplexing;
 
-/// <summary>The API port of members, several of them in one process.</summary>
+/// <summary>Tests HTTP/1.1 and HTTP/2 on the API ports of real members.</summary>
 public sealed class ApiPortTests
 {
     [Fact]

@@ -12,7 +12,7 @@ using Ordo.Server.Multiplexing;
 namespace Ordo.Server.Tests.Multiplexing;
 
 /// <summary>
-/// A server on a shared port that answers every request with the protocol it came in, and whose clock stands still.
+/// Runs a server on a multiprotocol port with a manual clock. Each response names the protocol of its request.
 /// </summary>
 internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyncDisposable
 {
@@ -64,7 +64,6 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public MultiProtocolPort PortUnderTest { get; }
 
-    /// <summary>What the server logged as an error.</summary>
     public IEnumerable<string> LoggedErrors => _loggedErrors;
 
     public static Task<MultiProtocolPortHarness> StartAsync(
@@ -94,7 +93,6 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
             }
         });
 
-    /// <summary>Completes when the port takes no more connections.</summary>
     public async Task WaitUntilConnectionRefusedAsync()
     {
         while (true)
@@ -114,7 +112,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public Task<RawTcpConnection> OpenRawConnectionAsync() => RawTcpConnection.ConnectAsync(ConnectEndPoint);
 
-    /// <summary>A client that speaks one protocol, with connections of its own.</summary>
+    /// <summary>Creates a client that uses exactly one HTTP version and has its own connection pool.</summary>
     public HttpClient CreateHttpClient(Version version) =>
         new()
         {
@@ -146,12 +144,12 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
 
     public void Dispose()
     {
-        // A logger provider is disposed of by the server, and holds nothing.
+        // The server disposes its logger providers, but this one has nothing to release.
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
-    /// <summary>The address as a client dials it.</summary>
+    /// <summary>The listen address, with a wildcard replaced by the loopback address.</summary>
     private IPEndPoint ConnectEndPoint =>
         new(
             ListenEndPoint.Address.Equals(IPAddress.Any) ? IPAddress.Loopback
@@ -160,7 +158,7 @@ internal sealed class MultiProtocolPortHarness : ILoggerProvider, ILogger, IAsyn
             ListenEndPoint.Port
         );
 
-    /// <summary>Answers with the protocol; what is posted is sent back piece by piece.</summary>
+    /// <summary>Writes the name of the protocol, and then streams the request body back.</summary>
     private static async Task EchoProtocolAndBodyAsync(HttpContext context)
     {
         await context.Response.WriteAsync(context.Request.Protocol);

@@ -52,13 +52,13 @@ public sealed class MultiProtocolPortTests
         Assert.Equal('\u0004', (await http2Connection.ReceiveAsync(9))[3]);
     }
 
-    /// <summary>The first is what nginx makes of <c>curl -X POST</c>, unless it is told otherwise.</summary>
+    /// <summary>The first case is how nginx forwards <c>curl -X POST</c> by default.</summary>
     [Theory]
     [InlineData("POST /next HTTP/1.0\r\nHost: x\r\nConnection: close\r\n\r\n", "200 OK")]
     [InlineData("PUT /next HTTP/1.0\r\n\r\n", "200 OK")]
     [InlineData("GET /next HTTP/1.0\r\n\r\n", "200 OK")]
     [InlineData("POST /next HTTP/1.0\r\ncontent-length: 2\r\n\r\n{}", "200 OK")]
-    [InlineData("POST /next HTTP/1.0\r\n\r\n{}", "400 Bad Request")] // A body without an end.
+    [InlineData("POST /next HTTP/1.0\r\n\r\n{}", "400 Bad Request")] // The body has no declared length.
     public async Task HTTP_1_0_request_without_a_body_needs_no_content_length(string request, string status)
     {
         await using var server = await MultiProtocolPortHarness.StartAsync();
@@ -249,7 +249,7 @@ public sealed class MultiProtocolPortTests
         Assert.Equal("HTTP/2", await http2Client.GetStringAsync("/", TestContext.Current.CancellationToken));
     }
 
-    /// <summary>A body that ends when a test says so.</summary>
+    /// <summary>A request body that is sent only after the given task completes.</summary>
     private sealed class BlockingHttpContent(Task gate) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)

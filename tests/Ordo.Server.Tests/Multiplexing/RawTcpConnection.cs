@@ -4,12 +4,12 @@ using System.Text;
 
 namespace Ordo.Server.Tests.Multiplexing;
 
-/// <summary>A connection whose bytes a test chooses.</summary>
+/// <summary>A TCP connection that sends and receives raw bytes as Latin-1 strings.</summary>
 internal sealed class RawTcpConnection : IDisposable
 {
     public const string Http2Preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
-    /// <summary>HTTP/2's first frame: settings, none of them.</summary>
+    /// <summary>An empty HTTP/2 SETTINGS frame, which a client sends after the preface.</summary>
     public const string EmptySettingsFrame = "\0\0\0\u0004\0\0\0\0\0";
 
     private readonly Socket _socket;
@@ -34,13 +34,12 @@ internal sealed class RawTcpConnection : IDisposable
         }
     }
 
-    /// <summary>Says that nothing more will be sent.</summary>
     public void ShutdownSend() => _socket.Shutdown(SocketShutdown.Send);
 
-    /// <summary>Ends the connection as a client does that dies: with a reset.</summary>
+    /// <summary>Resets the connection to simulate a crashed client.</summary>
     public void CloseWithTcpReset() => _socket.Close(0);
 
-    /// <summary>The next <paramref name="count"/> bytes, fewer if the other side closes.</summary>
+    /// <summary>Reads <paramref name="count"/> bytes, or fewer if the server closes the connection.</summary>
     public async Task<string> ReceiveAsync(int count)
     {
         var received = new byte[count];
@@ -58,7 +57,7 @@ internal sealed class RawTcpConnection : IDisposable
         return Encoding.Latin1.GetString(received, 0, length);
     }
 
-    /// <summary>Completes when the other side has closed without a byte.</summary>
+    /// <summary>Asserts that the server closes the connection without sending more data.</summary>
     public async Task AssertClosedAsync() => Assert.Empty(await ReceiveAsync(1));
 
     public void Dispose() => _socket.Dispose();

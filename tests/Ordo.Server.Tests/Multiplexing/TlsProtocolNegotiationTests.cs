@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 
 namespace Ordo.Server.Tests.Multiplexing;
 
-/// <summary>HTTP/1.1 and HTTP/2 on one port with TLS: the handshake says which (ALPN, RFC 7301).</summary>
+/// <summary>Tests the negotiation of HTTP/1.1 and HTTP/2 in the TLS handshake (ALPN, RFC 7301).</summary>
 public sealed class TlsProtocolNegotiationTests : IDisposable
 {
     private readonly X509Certificate2 _serverCertificate = CreateSelfSignedCertificate();

@@ -7,7 +7,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>A backup is whole or refused, and another cluster begins with it.</summary>
+/// <summary>An incomplete or corrupt backup is rejected, and restoring a valid one creates a new cluster.</summary>
 public sealed class BackupTests
 {
     private static readonly Guid ClusterId = new("11111111-2222-3333-4444-555555555555");

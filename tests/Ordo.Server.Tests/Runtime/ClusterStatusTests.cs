@@ -6,7 +6,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>What a member says of the others.</summary>
+/// <summary>Tests the roles that a member reports for its peers.</summary>
 public sealed class ClusterStatusTests
 {
     private static readonly MemberId Member1Id = new(1);

@@ -4,7 +4,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>The order of work on a member's log, step by step.</summary>
+/// <summary>Tests the order in which the log worker writes, flushes and compacts.</summary>
 public sealed class LogWorkerTests
 {
     private readonly MemoryDisk _disk = new();

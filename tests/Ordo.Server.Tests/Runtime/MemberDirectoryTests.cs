@@ -5,7 +5,10 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>A directory over which a member has started must have its log (INVARIANTS 9).</summary>
+/// <summary>
+/// Tests data directories. A member that has started before must not start without its log, because it would forget its
+/// votes and acknowledgments.
+/// </summary>
 public sealed class MemberDirectoryTests
 {
     private static readonly MemberId LocalMemberId = new(1);
@@ -62,17 +65,18 @@ public sealed class MemberDirectoryTests
             using var reopened = DataDirectories.Open(disk, "data", LocalMemberId);
             if (reopened.Identity.DirectoryId == oldDirectoryId)
             {
-                Assert.InRange(operations, 0, 4); // Nothing has happened: the member asks again.
+                Assert.InRange(operations, 0, 4); // The reset had no effect, so the member can repeat it.
                 reopened.OpenStorage(new WalOptions()).Dispose();
                 continue;
             }
 
             Assert.Null(reopened.Identity.Configuration);
+            // With a new cluster ID, opening the storage fails if any of the old log remains.
             reopened.UpdateIdentity(
                 BootstrapMachine.CreateBootstrappedIdentities(Guid.NewGuid(), [LocalMemberId], () =>
                     reopened.Identity.DirectoryId
                 )[0]
-            ); // Another cluster would refuse a log of before.
+            );
             Assert.Equal(1UL, reopened.OpenStorage(new WalOptions()).RecoveredState.IncarnationRecord.RecordNumber);
         }
     }

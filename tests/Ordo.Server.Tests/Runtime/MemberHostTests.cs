@@ -11,7 +11,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>The shell answers everybody, whatever ends the member.</summary>
+/// <summary>The host completes every pending request, regardless of why the member stops.</summary>
 public sealed class MemberHostTests : IDisposable
 {
     private static readonly TimeSpan LongRequestDeadline = TimeSpan.FromHours(1);
@@ -60,7 +60,8 @@ public sealed class MemberHostTests : IDisposable
         await using var host = InitializeDirectoryAndStartHost(members: 3);
         var command = host.SubmitAsync(Principal.System, new NextIdsCommand("a"), session: null, LongRequestDeadline);
         var read = host.ReadAsync(_ => true, local: false, LongRequestDeadline);
-        await host.ReadAsync(_ => true, local: true, LongRequestDeadline); // By now both were turned.
+        // After this read, the event loop has received both earlier requests.
+        await host.ReadAsync(_ => true, local: true, LongRequestDeadline);
         await host.StopAsync();
         Assert.Equal(
             FailureKind.Unavailable,
@@ -77,9 +78,7 @@ public sealed class MemberHostTests : IDisposable
         Assert.Null(await host.StopReasonTask);
     }
 
-    /// <summary>
-    /// One command is on its way to the disk, another one was not looked at yet, when the disk fails.
-    /// </summary>
+    /// <summary>When the disk fails, one command is being flushed and another is still in the inbox.</summary>
     [Fact]
     public async Task Disk_failure_fails_in_flight_and_queued_commands()
     {
@@ -218,7 +217,8 @@ public sealed class MemberHostTests : IDisposable
             SenderConfiguration: null,
             MaxFeatureLevel: FeatureLevel.Initial
         );
-        await host.ReadAsync(state => state.Position, local: false, LongRequestDeadline); // The level is known after a step.
+        // The host knows the feature level only after the first step.
+        await host.ReadAsync(state => state.Position, local: false, LongRequestDeadline);
         Assert.DoesNotContain("Update it.", host.Peers.HandleHandshake(handshake), StringComparison.Ordinal);
 
         var outdatedHandshake = handshake with { MaxFeatureLevel = FeatureLevel.Initial - 1 };
@@ -393,13 +393,13 @@ public sealed class MemberHostTests : IDisposable
         {
             Assert.True(
                 Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultWaitTimeout,
-                "The directory stays locked."
+                "The directory is still locked after the disk recovered."
             );
             await Task.Yield();
         }
     }
 
-    /// <summary>A caller that counts how often it is told.</summary>
+    /// <summary>Counts how often a command's outcome is reported.</summary>
     private sealed class CountingCallback : ICommandCallback
     {
         public int CallCount { get; private set; }
@@ -554,7 +554,7 @@ public sealed class MemberHostTests : IDisposable
             Guid.NewGuid
         );
 
-    /// <summary>What member 2 greets with when it remembers a start of this member.</summary>
+    /// <summary>Creates a handshake from member 2 with the last incarnation of member 1 that it has seen.</summary>
     private static Handshake CreatePeerHandshake(MemberHost host, IncarnationRecord lastKnownIncarnation)
     {
         var identity = GetDirectoryIdentity(host);
@@ -573,7 +573,7 @@ public sealed class MemberHostTests : IDisposable
         return new DirectoryIdentity(handshake.From, handshake.DirectoryId, handshake.SenderConfiguration);
     }
 
-    /// <summary>Options of member 1; nobody listens at the addresses of the others.</summary>
+    /// <summary>Creates the options of member 1. The peer addresses are unreachable.</summary>
     private static MemberHostOptions CreateHostOptions(int members) =>
         new()
         {

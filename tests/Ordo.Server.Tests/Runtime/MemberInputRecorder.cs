@@ -3,10 +3,10 @@ using Ordo.Replication;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>What a part of the shell tells the loop, without the parts of snapshots that it takes on the way.</summary>
+/// <summary>Records the inputs that are posted to the event loop, except for written snapshot parts.</summary>
 internal sealed class MemberInputRecorder
 {
-    /// <summary>How long a test waits for what must come: far longer than it takes.</summary>
+    /// <summary>A timeout that is far longer than any expected event takes.</summary>
     public static readonly TimeSpan DefaultWaitTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Channel<MemberInput> _recordedInputChannel = Channel.CreateUnbounded<MemberInput>();
@@ -19,7 +19,7 @@ internal sealed class MemberInputRecorder
         }
     }
 
-    /// <summary>The next thing that is told; it must be of this kind.</summary>
+    /// <summary>Waits for the next input and asserts its type.</summary>
     public async Task<T> ExpectNextInputAsync<T>()
         where T : MemberInput =>
         Assert.IsType<T>(
@@ -29,7 +29,7 @@ internal sealed class MemberInputRecorder
                 .WaitAsync(DefaultWaitTimeout, TestContext.Current.CancellationToken)
         );
 
-    /// <summary>Everything that was told and not taken yet.</summary>
+    /// <summary>Removes and returns all recorded inputs.</summary>
     public IReadOnlyList<MemberInput> Drain()
     {
         List<MemberInput> remaining = [];

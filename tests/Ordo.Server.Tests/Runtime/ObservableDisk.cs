@@ -2,13 +2,13 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>A disk in memory that tells what is about to be done to it; whoever is told may hold it up.</summary>
+/// <summary>An in-memory disk with callbacks that let a test observe or block its operations.</summary>
 internal sealed class ObservableDisk(MemoryDisk disk) : IDisk
 {
     /// <summary>Called before each flush of a file.</summary>
     public Action? OnFlush { get; set; }
 
-    /// <summary>Called before each look for free space.</summary>
+    /// <summary>Called before each check for free space.</summary>
     public Action? OnFreeSpaceCheck { get; set; }
 
     public long FreeBytes

@@ -3,14 +3,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>Keeps what is logged, for tests to look at and to wait for.</summary>
+/// <summary>Records log messages so that tests can inspect them or wait for them.</summary>
 internal sealed class RecordingLogger : ILoggerFactory, ILogger
 {
     private readonly Lock _lock = new();
     private readonly List<(LogLevel Level, string Text)> _entries = [];
     private readonly Channel<bool> _entryAddedSignalChannel = Channel.CreateUnbounded<bool>();
 
-    /// <summary>All lines from a level on.</summary>
+    /// <summary>Returns the messages at or above the given level.</summary>
     public IReadOnlyList<string> GetMessages(LogLevel minLevel)
     {
         lock (_lock)
@@ -19,7 +19,9 @@ internal sealed class RecordingLogger : ILoggerFactory, ILogger
         }
     }
 
-    /// <summary>Waits until a line of a level has some words. For one waiter at a time.</summary>
+    /// <summary>
+    /// Waits for a message at or above the given level that contains the text. Only one caller may wait at a time.
+    /// </summary>
     public async Task WaitForMessageAsync(LogLevel minLevel, string text)
     {
         while (!GetMessages(minLevel).Any(line => line.Contains(text, StringComparison.Ordinal)))

@@ -7,7 +7,10 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>Snapshots beside the loop: what they cover goes from the log, and no room for them is no failure.</summary>
+/// <summary>
+/// Tests background snapshot jobs. A snapshot compacts the log that it covers, and a full disk does not stop the
+/// member.
+/// </summary>
 public sealed class SnapshotJobRunnerTests : IDisposable
 {
     private readonly MemoryDisk _disk = new();
@@ -115,7 +118,8 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         );
         Assert.Equal(1, _metrics.CorruptionRepairCount);
 
-        _storage.SaveSnapshot(snapshot, _shutdownTokenSource.Token); // There is one already.
+        // This save is skipped, because a snapshot with the same index exists.
+        _storage.SaveSnapshot(snapshot, _shutdownTokenSource.Token);
         Assert.Throws<CorruptSnapshotException>(_storage.ScrubNextBatch);
         _storage.SaveSnapshot(snapshot with { IsRepair = true }, _shutdownTokenSource.Token);
         _storage.ScrubNextBatch();
@@ -136,7 +140,8 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         _storage.SaveSnapshot(CreateSaveSnapshotEffects(7).SnapshotToSave!, _shutdownTokenSource.Token);
         Assert.False(_storage.TryWriteIncomingSnapshotPart(parts[1], out state, _shutdownTokenSource.Token));
         Assert.Null(state);
-        Assert.Single(_disk.ListFiles(), name => name.StartsWith("snapshot-", StringComparison.Ordinal)); // Nothing half written stays.
+        // The partial snapshot has been deleted.
+        Assert.Single(_disk.ListFiles(), name => name.StartsWith("snapshot-", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -151,7 +156,8 @@ public sealed class SnapshotJobRunnerTests : IDisposable
         _runner.ScheduleJobs(effects);
         await _inputRecorder.ExpectNextInputAsync<SnapshotInstallFailedInput>();
         Assert.Equal(fileCountBefore, _disk.ListFiles().Count);
-        Assert.False(_storage.TryWriteIncomingSnapshotPart(parts[1], out _, _shutdownTokenSource.Token)); // It begins anew.
+        // The transfer must restart from the first part.
+        Assert.False(_storage.TryWriteIncomingSnapshotPart(parts[1], out _, _shutdownTokenSource.Token));
     }
 
     [Fact]
@@ -170,7 +176,7 @@ public sealed class SnapshotJobRunnerTests : IDisposable
                 _shutdownTokenSource.Token
             )
         );
-        Assert.Throws<MemberInvariantException>(_storage.OpenLatestSnapshot); // There is none.
+        Assert.Throws<MemberInvariantException>(_storage.OpenLatestSnapshot); // No snapshot was saved.
         Assert.Empty(_inputRecorder.Drain());
         Assert.Empty(_reportedExceptions);
     }

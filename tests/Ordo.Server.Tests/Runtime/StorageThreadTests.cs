@@ -4,7 +4,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>The thread that writes the log loses nothing: not on a full disk, not when it ends.</summary>
+/// <summary>The storage thread loses no records when the disk is full or when the thread stops.</summary>
 public sealed class StorageThreadTests
 {
     private readonly MemoryDisk _disk = new();
@@ -26,9 +26,11 @@ public sealed class StorageThreadTests
         using (var thread = StartStorageThread(storage))
         {
             thread.EnqueueRecord(TestStorage.CreateLogRecord(last));
+            // The first check may be unrelated to the record, but the second one is for it. By the third check, the
+            // thread has reported the result.
             await WaitForFreeSpaceCheckAsync(observableDisk);
-            await WaitForFreeSpaceCheckAsync(observableDisk); // The first look may have been for later; this one is for the record,
-            await WaitForFreeSpaceCheckAsync(observableDisk); // and before this one it was told what came of that.
+            await WaitForFreeSpaceCheckAsync(observableDisk);
+            await WaitForFreeSpaceCheckAsync(observableDisk);
             Assert.Equal([new FreeSpaceChangedInput(HasFreeSpace: false)], _inputRecorder.Drain());
             _disk.CapacityBytes = long.MaxValue;
             Assert.Equal(last, (await _inputRecorder.ExpectNextInputAsync<LogRecordPersistedInput>()).PersistId);

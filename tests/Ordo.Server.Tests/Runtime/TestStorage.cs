@@ -6,7 +6,7 @@ using Ordo.Storage;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>Logs with small segments on disks in memory, records for them, and snapshots.</summary>
+/// <summary>Creates storage with small log segments, and sample records and snapshots.</summary>
 internal static class TestStorage
 {
     public const int LogSegmentSizeInBytes = 4096;
@@ -31,7 +31,7 @@ internal static class TestStorage
             random: 0
         );
 
-    /// <summary>A record with one entry.</summary>
+    /// <summary>Creates a record with one entry.</summary>
     public static LogRecord CreateLogRecord(long index) =>
         new(
             new PersistBatch(
@@ -50,7 +50,7 @@ internal static class TestStorage
             MemberMetadata.Empty
         );
 
-    /// <summary>A snapshot of an empty state, as a leader sends it, in two parts.</summary>
+    /// <summary>Creates a snapshot of an empty state, split into two parts for a transfer.</summary>
     public static SnapshotPart[] CreateSnapshotParts(long index)
     {
         var snapshotBytes = new List<byte>();
@@ -68,7 +68,7 @@ internal static class TestStorage
         ];
     }
 
-    /// <summary>What a turn wants done with a snapshot of the leader.</summary>
+    /// <summary>Creates the effects of a step that has received a complete snapshot from the leader.</summary>
     public static MemberEffects CreateInstallSnapshotEffects(long index)
     {
         var effects = new MemberEffects();
@@ -76,7 +76,9 @@ internal static class TestStorage
         return effects;
     }
 
-    /// <summary>Writes and flushes records until the log has so many segments; gives the last index.</summary>
+    /// <summary>
+    /// Appends and flushes records until the log has the given number of segments. Returns the last index.
+    /// </summary>
     public static long AppendUntilSegmentCount(MemberStorage storage, int segments)
     {
         var index = 0L;

@@ -2,7 +2,7 @@ using Ordo.Client;
 
 namespace Ordo.Testing.Tests;
 
-/// <summary>Each fault looks to the caller as the real one does, and leaves behind what the real one does.</summary>
+/// <summary>Each injected fault causes the same exception and the same state as the real fault.</summary>
 public sealed class OrdoFaultsTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;

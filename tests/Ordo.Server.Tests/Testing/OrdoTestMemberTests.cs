@@ -3,7 +3,7 @@ using Ordo.Client;
 
 namespace Ordo.Testing.Tests;
 
-/// <summary>A member for tests gives what a server gives, without its surroundings.</summary>
+/// <summary>The in-memory test member behaves like a server, but needs no files or ports.</summary>
 public sealed class OrdoTestMemberTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;

@@ -3,7 +3,7 @@ using Ordo.Server.Tests.Topics;
 
 namespace Ordo.Testing.Tests;
 
-/// <summary>Messages and replicas over a member in memory, with its faults.</summary>
+/// <summary>Tests topics and replicas on the in-memory member with injected faults.</summary>
 public sealed class OrdoTestMemberTopicTests : IAsyncLifetime
 {
     private OrdoTestMember _member = null!;

@@ -7,7 +7,7 @@ using Ordo.Server.Tests.Hosting;
 
 namespace Ordo.Server.Tests.Topics;
 
-/// <summary>How a replica affects the start and the health of its application.</summary>
+/// <summary>Tests how a replica affects the startup and health of its application.</summary>
 public sealed class ReplicaHostingTests
 {
     private static readonly ReplicaOptions InfiniteStartTimeoutOptions = new()

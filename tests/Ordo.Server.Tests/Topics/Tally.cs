@@ -19,7 +19,7 @@ internal sealed class Tally : IReplicatedState<int, int>
         return _sum += command;
     }
 
-    /// <summary>Forgets the private field.</summary>
+    /// <summary>A serializer that omits the private field.</summary>
     internal sealed class LossySerializer : IReplicaSerializer<Tally>
     {
         public byte[] Serialize(Tally state) => JsonSerializer.SerializeToUtf8Bytes(state.Values);

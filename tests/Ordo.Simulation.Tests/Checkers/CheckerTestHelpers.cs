@@ -4,7 +4,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Checkers;
 
-/// <summary>Small pieces that the histories for the checkers are made of.</summary>
+/// <summary>Builds histories for the checker tests.</summary>
 internal static class CheckerTestHelpers
 {
     public static MemberId Member1Id { get; } = new(1);
@@ -19,8 +19,8 @@ internal static class CheckerTestHelpers
         new(new LogIndex(index), new Term(term), EntryKind.Command, new[] { content });
 
     /// <summary>
-    /// An execution of a command; the result is that of a <c>next</c> from <paramref name="first"/> to
-    /// <paramref name="last"/> unless another is given.
+    /// Creates an execution. By default, its result has the IDs or offsets from <paramref name="first"/> to
+    /// <paramref name="last"/>.
     /// </summary>
     public static CommandExecution CreateCommandExecution(
         ulong position,
@@ -48,7 +48,7 @@ internal static class CheckerTestHelpers
     public static CommandResult CreateOffsetsResult(long first, long last) =>
         CommandResult.Ok(new PublishedOffsets(first, last));
 
-    /// <summary>The checker sees that a promise is broken, and says so in its own name.</summary>
+    /// <summary>Asserts that the named checker reports a violation.</summary>
     public static void AssertViolation(string checker, Action action) =>
         Assert.Equal(checker, Assert.Throws<InvariantViolationException>(action).CheckerName);
 }

@@ -3,7 +3,7 @@ using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
 
 namespace Ordo.Simulation.Tests.Checkers;
 
-/// <summary>The checkers of what clients see: a good history passes, a bad one does not.</summary>
+/// <summary>Tests the checkers of client responses with valid and invalid histories.</summary>
 public sealed class ClientHistoryCheckerTests
 {
     private static readonly NextIdsCommand NextIdsWithoutIdempotencyKey = new("a");

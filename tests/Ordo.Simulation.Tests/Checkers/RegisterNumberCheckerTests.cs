@@ -3,7 +3,6 @@ using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
 
 namespace Ordo.Simulation.Tests.Checkers;
 
-/// <summary>The checker of documents' numbers: a good history passes, a bad one does not.</summary>
 public sealed class RegisterNumberCheckerTests
 {
     private const string CheckerName = nameof(RegisterNumberChecker);
@@ -108,7 +107,8 @@ public sealed class RegisterNumberCheckerTests
                 result: CreateVoidResult(1, LastDayOfYear)
             )
         );
-        AssertViolation(CheckerName, () => _checker.CheckFinalState([])); // The archive does not know that it is void.
+        // The archive was written before the number was voided.
+        AssertViolation(CheckerName, () => _checker.CheckFinalState([]));
         _checker.CheckFinalState([CreateNumberDescription(voidReason: "x")]);
     }
 

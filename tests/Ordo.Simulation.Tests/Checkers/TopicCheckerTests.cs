@@ -4,7 +4,7 @@ using static Ordo.Simulation.Tests.Checkers.CheckerTestHelpers;
 
 namespace Ordo.Simulation.Tests.Checkers;
 
-/// <summary>The checkers of topics: a good history passes, a bad one does not.</summary>
+/// <summary>Tests the topic checkers with valid and invalid histories.</summary>
 public sealed class TopicCheckerTests
 {
     private static readonly CommandResult OkResult = CommandResult.FromStatus(CommandStatus.Ok);

@@ -2,7 +2,6 @@ using Ordo.Primitives;
 
 namespace Ordo.Simulation.Tests.Engine;
 
-/// <summary>Simulated time.</summary>
 public sealed class EventQueueTests
 {
     [Fact]
@@ -28,7 +27,7 @@ public sealed class EventQueueTests
     public void RunNext_does_not_advance_past_the_time_limit()
     {
         var events = new EventQueue();
-        events.ScheduleAt(new Instant(50), () => Assert.Fail("too early"));
+        events.ScheduleAt(new Instant(50), () => Assert.Fail("The event ran too early."));
         Assert.False(events.RunNext(new Instant(50)));
         Assert.Equal(new Instant(50), events.Now);
     }

@@ -5,7 +5,7 @@ namespace Ordo.Server.Backends.Etcd.Tests;
 
 public sealed class EtcdCommandBatchCodecTests
 {
-    /// <summary>Few lengths and few bytes, so that many commands are like the one before them.</summary>
+    /// <summary>Uses few lengths and byte values, so that many commands resemble the previous one.</summary>
     private static readonly Gen<byte[]> CommandBytesGenerator =
         from length in Gen.Elements(1, 9, 9, 9, 255, 255, 256)
         from bytes in Gen.Frequency((20, Gen.Constant((byte)0)), (1, Gen.Elements<byte>(1, 255))).ArrayOf(length)
@@ -50,9 +50,9 @@ public sealed class EtcdCommandBatchCodecTests
             .CheckWithTestSeed();
 
     [Theory]
-    [InlineData(600_000, 3, 1)] // What etcd takes in one request.
+    [InlineData(600_000, 3, 1)] // The size limit of one etcd request.
     [InlineData((1 << 20) + 500, 2, 1)] // The largest command.
-    [InlineData(1, 40_000, 1 << 15)] // What a term has places for.
+    [InlineData(1, 40_000, 1 << 15)] // The maximum number of commands in a batch.
     public void Commands_that_exceed_the_batch_limits_stay_queued(int bytes, int commands, int expectedInBatch)
     {
         var pending = CreateQueue(Enumerable.Repeat(new byte[bytes], commands));

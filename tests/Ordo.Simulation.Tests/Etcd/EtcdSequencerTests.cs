@@ -6,7 +6,7 @@ using Ordo.StateMachine;
 namespace Ordo.Server.Backends.Etcd.Tests;
 
 /// <summary>
-/// What the simulator's worlds do not bring about: copies of a member, and strangers below the prefix.
+/// Tests cases that the simulator does not produce, such as cloned members and foreign writes to etcd.
 /// </summary>
 public sealed class EtcdSequencerTests
 {
@@ -28,7 +28,7 @@ public sealed class EtcdSequencerTests
             Assert.NotEqual(
                 first.RelativeKey,
                 ForwardCommandsAndBuildEtcdBatch(copy, "orders", commandsInFlight).RelativeKey
-            ); // So neither overwrites the other.
+            ); // The keys differ, so neither batch overwrites the other.
         }
 
         Assert.Contains(
@@ -111,7 +111,7 @@ public sealed class EtcdSequencerTests
         return sequencer;
     }
 
-    /// <summary>The first batch of a start, as etcd holds it.</summary>
+    /// <summary>Returns the first batch of an incarnation as etcd would store it.</summary>
     private static EtcdKeyValue ForwardCommandsAndBuildEtcdBatch(
         EtcdSequencer sequencer,
         string sequence,

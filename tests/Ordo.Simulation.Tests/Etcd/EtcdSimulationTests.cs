@@ -3,10 +3,7 @@ using Ordo.Simulation;
 
 namespace Ordo.Server.Backends.Etcd.Tests;
 
-/// <summary>
-/// Members whose order comes from an etcd keep the promises that they keep by themselves: the same worlds, clients and
-/// checkers.
-/// </summary>
+/// <summary>Runs the etcd backend with the same simulated clients and checkers as the Raft backend.</summary>
 public sealed class EtcdSimulationTests
 {
     private static readonly FaultTheme EtcdFaultTheme = new(
@@ -53,8 +50,8 @@ public sealed class EtcdSimulationTests
             passedProbes += etcd.World.Counters.ReadinessProbesPassed;
         }
 
-        Assert.True(trimmed > 35 * count, "Hardly anything left etcd.");
-        Assert.True(overwritten > 4 * count, "Hardly any put came late.");
+        Assert.True(trimmed > 35 * count, $"Only {trimmed} keys were trimmed from etcd.");
+        Assert.True(overwritten > 4 * count, $"Only {overwritten} puts overwrote an existing key.");
         Assert.True(shutdowns > 0, $"No member shut down gracefully in the seeds from {firstSeed}.");
         Assert.True(passedProbes > 10 * count, "Hardly any readiness probe passed.");
     }

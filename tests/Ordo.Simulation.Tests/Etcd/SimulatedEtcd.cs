@@ -4,9 +4,7 @@ using Ordo.Simulation;
 
 namespace Ordo.Server.Backends.Etcd.Tests;
 
-/// <summary>
-/// What an etcd does for the members of a simulated world: it keeps keys, and has no majority now and then.
-/// </summary>
+/// <summary>A simulated etcd cluster that stores keys and sometimes loses its quorum.</summary>
 internal sealed class SimulatedEtcd : ISimulatedLogBackend
 {
     private static readonly TimeSpan LeaseDuration = TimeSpan.FromSeconds(5);
@@ -14,7 +12,9 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
     private readonly SimulationWorld _world;
     private readonly SeededRandom _random;
     private readonly Dictionary<string, EtcdKeyValue> _keyValuesByKey = [];
-    private readonly List<EtcdKeyValue> _putHistory = []; // As a watch tells them: those that overwrite, too.
+
+    // All puts in the order in which a watch reports them, including overwrites.
+    private readonly List<EtcdKeyValue> _putHistory = [];
     private readonly Dictionary<MemberId, MemberStatus> _memberStatuses = [];
     private readonly Dictionary<MemberId, long> _snapshotRevisionByMember = [];
     private MemberBackendConnection? _leaseHolderConnection;
@@ -39,7 +39,6 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
     }
 
-    /// <summary>The world with its members.</summary>
     public SimulationWorld World => _world;
 
     public ILogBackendFactory Factory { get; } = new EtcdLogBackendFactory("simulated");
@@ -55,10 +54,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
     public Action<MemberEffects> StartDriver(MemberProcess process, RecoveredState recovered) =>
         new MemberBackendConnection(this, process, recovered).Execute;
 
-    /// <summary>
-    /// Lets something reach etcd, and its answer come back. One of both may be lost, or there is no majority: then it
-    /// is tried again.
-    /// </summary>
+    /// <summary>Sends a request to etcd. It is retried if etcd has no quorum or the response is lost.</summary>
     private void SimulateRequestWithRetries(MemberProcess process, Func<Action> request) =>
         process.ScheduleAction(_world.PickClientNetworkDelay(), () =>
         {
@@ -83,7 +79,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
     private void Put(string name, ReadOnlyMemory<byte> value)
     {
-        Revision += 1 + _random.Next(3); // Others write, too.
+        Revision += 1 + _random.Next(3); // Other etcd clients also advance the revision.
         var existing = _keyValuesByKey.GetValueOrDefault(name);
         _putHistory.Add(
             _keyValuesByKey[name] = new EtcdKeyValue(name, existing?.CreateRevision ?? Revision, Revision, value)
@@ -104,7 +100,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
             ]
         );
 
-    /// <summary>Removes what all durable snapshots cover; a name that is gone is new again.</summary>
+    /// <summary>Removes the keys that every member's snapshot covers. A late put can create such a key again.</summary>
     private void TrimKeysCoveredBySnapshots()
     {
         var minSnapshotRevision = _world.MemberIds.Min(member => _snapshotRevisionByMember.GetValueOrDefault(member));
@@ -114,7 +110,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         _putHistory.RemoveAll(put => put.CreateRevision < minSnapshotRevision);
     }
 
-    /// <summary>The way of one member's process to etcd, as <see cref="EtcdDriver"/> is in production.</summary>
+    /// <summary>Connects one process to etcd, as <see cref="EtcdDriver"/> does in production.</summary>
     private sealed class MemberBackendConnection
     {
         private static readonly TimeSpan HealthCheckInterval = TimeSpan.FromMilliseconds(100);
@@ -158,7 +154,9 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
             }
         }
 
-        /// <summary>What its snapshot ends with must stay, and must still be there.</summary>
+        /// <summary>
+        /// Protects the last batch of the member's snapshot from trimming, and checks that it still exists.
+        /// </summary>
         private Action RegisterMember()
         {
             _etcd._snapshotRevisionByMember[_memberProcess.MemberId] = _sequencer.LastBatchRevision;
@@ -174,7 +172,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
             {
                 throw new InvariantViolationException(
                     "EtcdLogIntegrity",
-                    $"M{_memberProcess.MemberId} does not find what it had last, at revision {_sequencer.LastBatchRevision}"
+                    $"M{_memberProcess.MemberId} cannot find its last batch at revision {_sequencer.LastBatchRevision}"
                 );
             }
 
@@ -187,7 +185,7 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
 
         /// <summary>
-        /// Some of what is new, or all of it, a moment later: watches lag, break, and go on where they were.
+        /// Delivers some or all new events after a delay, to simulate a watch that lags or reconnects.
         /// </summary>
         private void PollWatch()
         {
@@ -218,7 +216,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
 
             if (_etcd._random.NextBool(0.05))
             {
-                // The first try hangs somewhere, and may outlive the second, the key, and the process.
+                // A delayed attempt can arrive after its retry, after the key was trimmed, or after the process has
+                // exited.
                 _etcd._world.EventQueue.ScheduleAfter(
                     _etcd._random.NextInRange(TimeSpan.Zero, TimeSpan.FromSeconds(8)),
                     () => _etcd.Put(name, value)
@@ -250,7 +249,8 @@ internal sealed class SimulatedEtcd : ISimulatedLogBackend
         }
 
         /// <summary>
-        /// Whoever holds the lease makes the age; and members hear of each other, and tell what may go.
+        /// Renews the lease, whose holder advances cluster time. It also exchanges member statuses and reports which
+        /// keys may be trimmed.
         /// </summary>
         private void RenewLeaseAndSyncClusterState() => _etcd.SimulateRequestWithRetries(_memberProcess, () =>
             {

@@ -21,10 +21,10 @@ public sealed class InjectedBugTests
             UseShellExecute = false,
             RedirectStandardError = true,
         };
-        using var git = Process.Start(startInfo) ?? throw new InvalidOperationException("git does not start.");
+        using var git = Process.Start(startInfo) ?? throw new InvalidOperationException("Could not start git.");
         var error = git.StandardError.ReadToEnd();
         git.WaitForExit();
-        Assert.True(git.ExitCode == 0, $"{name} does not fit the sources any more: make the patch anew. {error}");
+        Assert.True(git.ExitCode == 0, $"The patch {name} no longer applies. Regenerate it. {error}");
     }
 
     [Fact]

@@ -3,9 +3,7 @@ using Ordo.Replication;
 
 namespace Ordo.Simulation.Tests.Lab;
 
-/// <summary>
-/// Whatever faults a visitor of the lab injects, the promises hold, and each moment can be seen again.
-/// </summary>
+/// <summary>Tests that lab runs are reproducible and that no manual fault violates an invariant.</summary>
 public sealed class LabExperimentTests
 {
     private const int MemberCount = 5;
@@ -36,11 +34,11 @@ public sealed class LabExperimentTests
         interactive.ReplaceScheduledFaults([
             new ManualFault(MillisecondsToInstant(500), "power-1"),
             new ManualFault(MillisecondsToInstant(3_500), "start-2"),
-        ]); // Nothing else any more, and the first is past.
+        ]); // This replaces the initial fault. The fault at 500 ms is in the past and is ignored.
         RunInSteps(interactive, 2_000, stepMs: 16);
         interactive.InjectFault("kill-2");
         RunInSteps(interactive, 3_500, stepMs: 3);
-        interactive.InjectFault("power-4"); // Before what waits for the same instant.
+        interactive.InjectFault("power-4"); // This runs before the fault that is scheduled for the same time.
         RunInSteps(interactive, 6_000, stepMs: 250);
 
         ManualFault[] faults =
@@ -89,7 +87,7 @@ public sealed class LabExperimentTests
             );
             Assert.True(
                 experiment.World.Checkers.ReferenceStatePosition > positionBefore,
-                $"seed {seed}: nothing happens any more; {string.Join(", ", faults)}"
+                $"seed {seed}: no command was applied after healing. Faults: {string.Join(", ", faults)}"
             );
         }
     }
@@ -105,7 +103,7 @@ public sealed class LabExperimentTests
     {
         var experiment = new LabExperiment(1, MemberCount);
         Assert.Contains(
-            "There are: kill-1, ",
+            "Examples: kill-1, ",
             Assert.Throws<FormatException>(() => experiment.InjectFault(spec)).Message,
             StringComparison.Ordinal
         );
@@ -118,7 +116,6 @@ public sealed class LabExperimentTests
     public void Rejects_a_cluster_size_outside_3_to_7(int members) =>
         Assert.Throws<FormatException>(() => new LabExperiment(1, members));
 
-    /// <summary>Everything is mended, and all members run.</summary>
     private static void HealAllFaultsAndStartMembers(LabExperiment experiment)
     {
         experiment.InjectFault("calm");

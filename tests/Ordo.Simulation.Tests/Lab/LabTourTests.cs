@@ -6,7 +6,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation.Tests.Lab;
 
-/// <summary>The tours of the lab tell what happens.</summary>
+/// <summary>Tests that the lab's tours match what happens in the simulation.</summary>
 public sealed class LabTourTests
 {
     private static readonly JsonDocument ToursJson = JsonDocument.Parse(

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Simulation.Tests.Runner;
 
-/// <summary>Seed and commit are all that a run depends on.</summary>
+/// <summary>Tests that a run depends only on its seed and the code.</summary>
 public sealed class DeterminismTests
 {
     public static TheoryData<ulong> Seeds =>
@@ -17,7 +17,7 @@ public sealed class DeterminismTests
         using var second = new HashingWriter();
         var run = SimulationResult.RunSeed(seed, trace: first);
         var rerun = SimulationResult.RunSeed(seed, trace: second);
-        Assert.True(first.LineCount > 10_000, $"only {first.LineCount} lines");
+        Assert.True(first.LineCount > 10_000, $"The trace has only {first.LineCount} lines.");
         Assert.Equal((run.EventCount, first.LineCount, first.Hash), (rerun.EventCount, second.LineCount, second.Hash));
     }
 
@@ -40,7 +40,7 @@ public sealed class DeterminismTests
         Assert.NotEqual(first.Hash, second.Hash);
     }
 
-    /// <summary>Keeps nothing of the lines but their hash.</summary>
+    /// <summary>Hashes and counts lines without storing them.</summary>
     private sealed class HashingWriter : TextWriter
     {
         public override Encoding Encoding => Encoding.UTF8;

@@ -2,7 +2,6 @@ using Ordo.Simulator;
 
 namespace Ordo.Simulation.Tests.Runner;
 
-/// <summary>No kind of fault is forgotten.</summary>
 public sealed class FaultKindTests
 {
     [Fact]

@@ -73,5 +73,5 @@ public sealed class SimulateOptionsTests
     }
 
     private static SimulateOptions Parse(params string[] args) =>
-        SimulateOptions.TryParse(args, out _) ?? throw new InvalidOperationException("The command line was not read.");
+        SimulateOptions.TryParse(args, out _) ?? throw new InvalidOperationException("The arguments are invalid.");
 }

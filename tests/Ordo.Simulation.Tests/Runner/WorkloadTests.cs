@@ -28,9 +28,9 @@ public sealed class WorkloadTests
 
         Assert.True(
             missing.Count == 0,
-            $"Kinds that were never applied with success: {string.Join(", ", missing.Select(command => command.Kind))}. Add it to {nameof(CommandGenerator)}."
+            $"Kinds that were never applied successfully: {string.Join(", ", missing.Select(command => command.Kind))}. Add them to {nameof(CommandGenerator)}."
         );
-        Assert.True(IsComplete(), "No member restarted from a snapshot, or no request met a fence.");
+        Assert.True(IsComplete(), "No member restarted from a snapshot, or no request was fenced.");
 
         bool IsComplete() => missing.Count == 0 && counters is { RestartsFromSnapshot: > 0, RequestsFenced: > 0 };
 

@@ -2,7 +2,6 @@ using Ordo.Primitives;
 
 namespace Ordo.Simulation.Tests.World;
 
-/// <summary>A member's clocks against the time of the world.</summary>
 public sealed class MemberClockTests
 {
     [Theory]

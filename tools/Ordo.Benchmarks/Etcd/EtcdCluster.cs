@@ -8,18 +8,18 @@ using Ordo.Server.Options;
 namespace Ordo.Benchmarks.Etcd;
 
 /// <summary>
-/// A new cluster of <c>etcd</c> processes on free ports. They end with this object, and at the latest with this
-/// process.
+/// A temporary cluster of <c>etcd</c> processes on free ports. They are killed on disposal or when this process exits.
 /// </summary>
 internal sealed class EtcdCluster : IAsyncDisposable
 {
     private const string ExecutableName = "etcd";
 
     /// <summary>
-    /// Runs etcd, tells its process id, and ends it when the standard input is closed: at the latest when we are gone.
+    /// Starts etcd, prints its process ID, and kills it when standard input closes. This also stops etcd if the
+    /// benchmark crashes.
     /// </summary>
     private const string SupervisorShellScript = """
-        trap '' INT TERM HUP # Signals of the terminal are for us alone.
+        trap '' INT TERM HUP # Only the benchmark process handles these signals.
         exec 3<&0
         "$@" < /dev/null > /dev/null 2>&1 &
         echo "$!"
@@ -34,31 +34,30 @@ internal sealed class EtcdCluster : IAsyncDisposable
     private EtcdCluster(int memberCount) =>
         Members = ClusterFile.Create(memberCount, ClusterPorts.FindFreeBasePort(memberCount)).Members;
 
-    /// <summary>Where the members are; clients connect to the API ports.</summary>
+    /// <summary>The addresses of the members. Clients connect to the API ports.</summary>
     public IReadOnlyList<ClusterFileMember> Members { get; }
 
     /// <summary>The client endpoints, separated by commas.</summary>
     public string Endpoints => string.Join(',', Members.Select(server => $"{server.Address}:{server.ApiPort}"));
 
-    /// <summary>The processes of the members.</summary>
     public IReadOnlyList<int> EtcdProcessIds => _etcdProcessIds;
 
-    /// <summary>Looks whether the program is there.</summary>
-    /// <exception cref="CommandException">It is not.</exception>
+    /// <summary>Checks that etcd is on the <c>PATH</c>.</summary>
+    /// <exception cref="CommandException">etcd was not found.</exception>
     public static void ThrowIfNotInstalled()
     {
         var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
         if (!folders.Any(folder => File.Exists(Path.Combine(folder, ExecutableName))))
         {
             throw new CommandException(
-                "The program etcd is not in PATH: install it (package etcd-server on Debian) and start again."
+                "etcd was not found in PATH. Install it (package etcd-server on Debian) and try again."
             );
         }
     }
 
-    /// <summary>Starts the processes; they find each other by themselves.</summary>
-    /// <param name="directory">Where their data goes.</param>
-    /// <param name="memberCount">How many.</param>
+    /// <summary>Starts the processes without waiting for a leader.</summary>
+    /// <param name="directory">The parent of the members' data directories.</param>
+    /// <param name="memberCount">The number of members.</param>
     public static async Task<EtcdCluster> StartAsync(string directory, int memberCount)
     {
         var cluster = new EtcdCluster(memberCount);

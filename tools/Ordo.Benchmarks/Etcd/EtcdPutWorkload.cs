@@ -8,7 +8,7 @@ using Ordo.Server.Backends.Etcd;
 
 namespace Ordo.Benchmarks.Etcd;
 
-/// <summary>An etcd cluster under load: each request puts one key, over one connection for each member.</summary>
+/// <summary>Puts one etcd key per request, using one connection per member.</summary>
 internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
 {
     private static readonly TimeSpan LeaderWaitTimeout = TimeSpan.FromSeconds(60);
@@ -21,7 +21,6 @@ internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
     private int _runCount;
     private long _lastKeyNumber;
 
-    /// <summary>Makes the connections; nothing is sent yet.</summary>
     public EtcdPutWorkload(EtcdCluster cluster)
     {
         _cluster = cluster;
@@ -35,9 +34,7 @@ internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
     /// <inheritdoc/>
     public int MemberCount => _grpcChannels.Length;
 
-    /// <summary>
-    /// Whether somebody watches all keys of the benchmark, over a member that need not be the one that is asked.
-    /// </summary>
+    /// <summary>Whether a client watches all benchmark keys through the last member.</summary>
     public bool WatchesWrittenKeys { get; init; }
 
     /// <inheritdoc/>
@@ -111,7 +108,7 @@ internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
             );
             while (await watch.ResponseStream.MoveNext(CancellationToken.None))
             {
-                // What it says is of no use here; it has to be sent and read.
+                // Discard the events. The watch exists only to include the cost of delivering them.
             }
         }
         catch (RpcException)
@@ -133,7 +130,7 @@ internal sealed class EtcdPutWorkload : IBenchmarkWorkload, IDisposable
         }
         catch (RpcException failure)
         {
-            throw new CommandException($"etcd does not take a key: {failure.Message}");
+            throw new CommandException($"The etcd put failed: {failure.Message}");
         }
     }
 

@@ -6,8 +6,8 @@ using Ordo.StateMachine;
 namespace Ordo.Benchmarks.Registers;
 
 /// <summary>
-/// What a million numbers take of a member's memory and time, beside a million ids: with keys as long as UUIDs, and
-/// without.
+/// Compares the memory and time needed for one million register numbers and for one million plain IDs, with and without
+/// UUIDs as idempotency keys.
 /// </summary>
 internal static class RegisterMemoryBench
 {
@@ -16,8 +16,8 @@ internal static class RegisterMemoryBench
 
     public static void Run()
     {
-        MeasureMemoryAndTimePerId(usesIdempotencyKeys: true, usesRegister: true); // The code is compiled.
-        var table = new TextTable("a million of", "MB", "µs each");
+        MeasureMemoryAndTimePerId(usesIdempotencyKeys: true, usesRegister: true); // Warm up the JIT compiler.
+        var table = new TextTable("one million", "MB", "µs each");
         foreach (
             var (usesRegister, usesIdempotencyKeys) in new[]
             {
@@ -30,7 +30,7 @@ internal static class RegisterMemoryBench
         {
             var (megabytes, microseconds) = MeasureMemoryAndTimePerId(usesIdempotencyKeys, usesRegister);
             table.AddRow(
-                $"{(usesRegister ? "numbers with a line in a register" : "ids")}{(usesIdempotencyKeys ? ", with keys" : "")}",
+                $"{(usesRegister ? "register numbers" : "IDs")}{(usesIdempotencyKeys ? ", with keys" : "")}",
                 $"{megabytes:F0}",
                 $"{microseconds:F2}"
             );
@@ -80,7 +80,7 @@ internal static class RegisterMemoryBench
             );
             if (state.Apply(writer.WrittenSpan).Result.Status != CommandStatus.Ok)
             {
-                throw new InvalidOperationException($"{command} was refused.");
+                throw new InvalidOperationException($"{command} was rejected.");
             }
         }
     }

@@ -3,10 +3,7 @@ using Ordo.Client;
 
 namespace Ordo.Benchmarks.Registers;
 
-/// <summary>
-/// Numbers for documents, one for each request, over the same clients as ids: each has a text, and a line in a
-/// register.
-/// </summary>
+/// <summary>Requests one formatted document number per call. Each number is recorded in a register.</summary>
 internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyList<BenchMember> members)
     : IBenchmarkWorkload,
         IAsyncDisposable
@@ -24,7 +21,7 @@ internal sealed class RegisterNumberWorkload(OrdoWorkload idWorkload, IReadOnlyL
 
     public Task<int> FindLeaderIndexAsync(CancellationToken stop) => idWorkload.FindLeaderIndexAsync(stop);
 
-    /// <summary>Every run begins with an empty register: all that it was given is called archived.</summary>
+    /// <summary>Archives the previous run's numbers and creates an empty register for the next run.</summary>
     public void RestartIdNumberingForNewRun()
     {
         if (_runCount > 0)

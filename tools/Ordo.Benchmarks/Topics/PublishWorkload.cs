@@ -3,7 +3,7 @@ using Ordo.Client;
 
 namespace Ordo.Benchmarks.Topics;
 
-/// <summary>Messages of 100 bytes, one for each request, over the same clients as ids.</summary>
+/// <summary>Publishes one 100-byte message per request.</summary>
 internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<BenchMember> members)
     : IBenchmarkWorkload,
         IAsyncDisposable
@@ -25,7 +25,7 @@ internal sealed class PublishWorkload(OrdoWorkload idWorkload, IReadOnlyList<Ben
     {
         if (_runCount > 0)
         {
-            _topicsByMember[0].RemoveAsync().GetAwaiter().GetResult(); // Every run begins with as much room.
+            _topicsByMember[0].RemoveAsync().GetAwaiter().GetResult(); // Free the topic quota for the next run.
         }
 
         _runCount++;

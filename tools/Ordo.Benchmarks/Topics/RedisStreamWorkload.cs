@@ -7,7 +7,7 @@ using StackExchange.Redis;
 namespace Ordo.Benchmarks.Topics;
 
 /// <summary>
-/// One Redis that flushes each write (<c>appendfsync always</c>), with a stream of messages of 100 bytes (XADD).
+/// Appends 100-byte messages with XADD to one Redis server that flushes every write (<c>appendfsync always</c>).
 /// </summary>
 internal sealed class RedisStreamWorkload : IBenchmarkWorkload, IAsyncDisposable
 {
@@ -28,8 +28,8 @@ internal sealed class RedisStreamWorkload : IBenchmarkWorkload, IAsyncDisposable
 
     public int MemberCount => 1;
 
-    /// <summary>Starts a server over a directory.</summary>
-    /// <exception cref="CommandException">It is not installed, or does not answer.</exception>
+    /// <summary>Starts a server with its data in the given directory.</summary>
+    /// <exception cref="CommandException">Redis is not installed or does not respond.</exception>
     public static async Task<RedisStreamWorkload> StartAsync(string directory)
     {
         var port = ClusterPorts.FindFreeBasePort(1);
@@ -83,7 +83,8 @@ internal sealed class RedisStreamWorkload : IBenchmarkWorkload, IAsyncDisposable
     public async ValueTask<long> RequestIdsAsync(int member)
     {
         await _database.StreamAddAsync($"bench-{_runCount}", "m", MessagePayload);
-        return Interlocked.Increment(ref _messageCount); // Redis names messages by time: that each came once is not checked.
+        // Redis stream IDs are timestamps, so a local counter is returned. Loss and duplication are not checked.
+        return Interlocked.Increment(ref _messageCount);
     }
 
     public MemberResourceUsage GetTotalMemberResourceUsage() =>

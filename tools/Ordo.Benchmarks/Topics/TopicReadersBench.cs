@@ -6,18 +6,18 @@ using Ordo.CommandLine;
 
 namespace Ordo.Benchmarks.Topics;
 
-/// <summary>What readers of a topic get: how soon, how fast from the beginning, and how many of them keep up.</summary>
+/// <summary>Measures the delivery latency, replay throughput and fan-out of a topic.</summary>
 internal static class TopicReadersBench
 {
     private const int FanOutReaderCount = 1000;
-    private const int WarmUpSeconds = 3; // Until then both sides compile.
+    private const int WarmUpSeconds = 3; // Allows for JIT compilation in the clients and members.
 
-    /// <summary>Runs the three, one after the other, on a cluster of its own.</summary>
+    /// <summary>Runs the three measurements in sequence and prints the results.</summary>
     public static async Task RunAsync(IReadOnlyList<BenchMember> members, TimeSpan duration, CancellationToken stop)
     {
         await using var publisher = new OrdoClient(new OrdoClientOptions { Endpoints = { members[0].ApiAddress.Url } });
         await using var reader = new OrdoClient(new OrdoClientOptions { Endpoints = { members[1].ApiAddress.Url } });
-        var table = new TextTable("what", "figure");
+        var table = new TextTable("measurement", "result");
         var (p50, p99) = await MeasurePublishToReadLatencyAsync(
             publisher.GetTopic("delay"),
             reader.GetTopic("delay"),
@@ -37,7 +37,7 @@ internal static class TopicReadersBench
             duration,
             stop
         );
-        table.AddRow($"{FanOutReaderCount} readers, 100 messages/s: all have the last one after, ms", $"{slowest:F0}");
+        table.AddRow($"{FanOutReaderCount} readers, 100 messages/s: max latency of last message, ms", $"{slowest:F0}");
         table.WriteToConsole();
         if (received != expected)
         {
@@ -177,7 +177,7 @@ internal static class TopicReadersBench
         return (received, (long)count * FanOutReaderCount, slowest);
     }
 
-    /// <summary>Publishes at an even pace, whether or not answers have come.</summary>
+    /// <summary>Publishes at a constant rate without waiting for earlier responses.</summary>
     private static async Task PublishAtRateAsync(
         int count,
         int perSecond,

@@ -1,4 +1,4 @@
-// Draws a space-time diagram (Lamport, 1978): time goes to the right, each member is a line, each message an arrow between two of them.
+// Draws a space-time diagram (Lamport, 1978). Time runs to the right, members are lines, and messages are arrows.
 
 const width = 1000;
 const leftMargin = 50;
@@ -18,7 +18,7 @@ const statusStyles = {
 const element = (name, attributes, content = '') =>
   `<${name} ${Object.entries(attributes).map(([key, value]) => `${key}="${typeof value === 'number' ? Math.round(value * 10) / 10 : value}"`).join(' ')}>${content}</${name}>`;
 
-// The text of an SVG that shows what happened within `span` microseconds before `until`.
+// Returns an SVG of the `span` microseconds before `until`.
 export function draw(recording, until, span) {
   until = Math.max(until, 1000);
   const from = Math.max(0, until - span);

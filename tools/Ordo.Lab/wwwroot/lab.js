@@ -4,21 +4,21 @@ import { Ring } from './ring.js';
 import { Run, maxDuration } from './run.js';
 import * as tours from './tours.js';
 
-const initialTime = 1e6; // By then somebody leads.
-const tourStepDuration = 5e6; // So long a step of a tour takes, whatever passes in its world.
+const initialTime = 1e6; // A leader has usually been elected by this time.
+const tourStepDuration = 5e6; // The real duration of a tour step, in microseconds.
 
 const $ = id => document.getElementById(id);
-const ceilToMillisecond = at => Math.ceil(at / 1e3) * 1e3; // Addresses and faults stand on whole milliseconds.
+const ceilToMillisecond = at => Math.ceil(at / 1e3) * 1e3; // URLs and faults use whole milliseconds.
 
 let run;
 let ring;
-let displayedTime = 0; // The instant on the page; it is before run.recording.end when somebody looks back.
+let displayedTime = 0; // This is before run.recording.end when the user has rewound.
 let isPlaying = false;
-let playbackTarget; // { at, speed, onReached }: a tour plays up to there.
+let playbackTarget; // The { at, speed, onReached } of the current tour step.
 let selectedMember = 0;
-let latestRunId = 0; // A world that takes long to come to its moment gives way to the next one.
+let latestRunId = 0; // A new run cancels one that is still fast-forwarding.
 let leaveTour = () => {};
-let queue = Promise.resolve(); // One change after the other.
+let queue = Promise.resolve(); // Serializes changes to the run.
 
 const showNotice = text => { $('notice').textContent = text; };
 const enqueue = work => (queue = queue.then(work).catch(error => showNotice(error.message)));
@@ -30,10 +30,10 @@ async function startRun({ seed, members, faults, at, bug, build }) {
   $('play').textContent = 'Play';
   $('seed').value = seed;
   $('injected-bug').value = bug;
-  showNotice(bug ? 'A machine that is broken on purpose is on its way. Beside the sources it must be built first, which takes half a minute.' : '');
+  showNotice(bug ? 'Loading a build with an injected bug. In a source checkout it is compiled first, which takes about 30 seconds.' : '');
   run = undefined;
   run = await Run.open({ seed, members, faults, bug });
-  showNotice(build && build !== run.build ? `This address was made with build ${build}, and this is ${run.build}: it may go differently here.` : '');
+  showNotice(build && build !== run.build ? `This link was created with build ${build}, but this is build ${run.build}. The run may differ.` : '');
   $('build').textContent = `Build ${run.build}${bug && `, with the injected bug ${bug}`}.`;
   ring = new Ring(members, { selectMember, toggleLink, cutOneWay });
   $('member-count').value = members;
@@ -43,7 +43,8 @@ async function startRun({ seed, members, faults, at, bug, build }) {
   while (run.recording.end < until && !run.isOver && runId === latestRunId) {
     const newest = run.recording.end;
     await run.runUntil(Math.min(until, newest + 500e3));
-    displayedTime = displayedTime === newest ? run.recording.end : displayedTime; // Whoever looks back meanwhile stays there.
+    // Keep the displayed time if the user has rewound in the meantime.
+    displayedTime = displayedTime === newest ? run.recording.end : displayedTime;
     draw();
   }
   setPlaying(!at && displayedTime === run.recording.end);
@@ -53,7 +54,7 @@ async function startRun({ seed, members, faults, at, bug, build }) {
 
 const inject = getSpec => enqueue(async () => {
   if (!run || (run.isOver && displayedTime >= run.recording.end)) {
-    showNotice('Nothing happens any more here: look back, and go on from a moment before.');
+    showNotice('The simulation has ended. Rewind to continue from an earlier moment.');
     return;
   }
   leaveTour();
@@ -68,7 +69,7 @@ const cutOneWay = (from, to) => inject(() => `mute-${from}-${to}`);
 
 function toggleLink(one, other, oneWay) {
   if (oneWay) {
-    if ([one, other].includes(selectedMember)) { cutOneWay(selectedMember, selectedMember === one ? other : one); } else { showNotice('Choose the member first that is not to be heard.'); }
+    if ([one, other].includes(selectedMember)) { cutOneWay(selectedMember, selectedMember === one ? other : one); } else { showNotice('First select the member whose messages should be dropped.'); }
   } else {
     inject(() => `${isCut(one, other) || isCut(other, one) ? 'join' : 'cut'}-${one}-${other}`);
   }
@@ -90,11 +91,12 @@ function setPlaying(shouldPlay, onPaused = snapToLatest) {
 }
 
 function snapToLatest() {
-  if (run && displayedTime > run.recording.end - 2000) { displayedTime = run.recording.end; } // The newest that is known, and not a moment between two pictures.
+  // Show the latest frame instead of a time between two frames.
+  if (run && displayedTime > run.recording.end - 2000) { displayedTime = run.recording.end; }
   refreshView();
 }
 
-// After each change of what is shown that is not the mere course of time.
+// Updates the page and the URL after any change other than normal playback.
 function refreshView() {
   if (!run) { return; }
   draw();
@@ -104,7 +106,8 @@ function refreshView() {
 
 function currentFragment() {
   const hasViolation = run.recording.violation && displayedTime >= run.recording.end;
-  const at = hasViolation ? ceilToMillisecond(displayedTime + 1) : ceilToMillisecond(displayedTime); // What happened at an instant is to be seen behind it.
+  // A run stops just before `at`, so the URL must point past the violation.
+  const at = hasViolation ? ceilToMillisecond(displayedTime + 1) : ceilToMillisecond(displayedTime);
   return urlFragment.format({ ...run, faults: run.faults.filter(fault => fault.at < at), at });
 }
 
@@ -138,7 +141,7 @@ function draw() {
   $('timeline').value = Math.round(displayedTime / 1e3);
   $('last-ids').textContent = Object.entries(frame.last).map(([name, id]) => `${name} ${id}`).join(' · ');
   renderList($('responses'), run.recording.latestEntries('responses', displayedTime, 7));
-  const injectedFaults = run.faults.filter(fault => fault.at < displayedTime).map(({ at, spec }) => ({ at, text: `done: ${spec}` }));
+  const injectedFaults = run.faults.filter(fault => fault.at < displayedTime).map(({ at, spec }) => ({ at, text: `injected: ${spec}` }));
   const events = [...run.recording.latestEntries('events', displayedTime, 7), ...injectedFaults].sort((one, other) => other.at - one.at).slice(0, 7);
   renderList($('events'), events);
   if ($('latest-event').textContent !== (events[0]?.text ?? '')) { $('latest-event').textContent = events[0]?.text ?? ''; }
@@ -162,7 +165,7 @@ function drawInvariants() {
   const items = [...$('invariants').children];
   const violatedItem = violation && (items.find(item => item.dataset.checkers.split(' ').includes(violation.checker)) ?? items.at(-1));
   items.forEach(item => item.classList.toggle('violated', item === violatedItem));
-  const explanation = run.bug ? 'This machine is broken on purpose, and the promise with it.' : 'A promise is broken. The address of this page shows how: please send it to us.';
+  const explanation = run.bug ? 'This build is broken on purpose, and its bug violated an invariant.' : 'An invariant was violated. Please report it with the URL of this page, which reproduces the failure.';
   const text = violation ? `${explanation} ${violation.message}.` : '';
   if ($('violation').textContent !== text) { $('violation').textContent = text; }
 }
@@ -172,10 +175,10 @@ async function advance(elapsedMs) {
   const previousTime = displayedTime;
   const next = Math.min(playbackTarget?.at ?? Infinity, displayedTime + elapsedMs * 1e3 * (playbackTarget?.speed ?? Number($('speed').value)));
   if (next > run.recording.end && !run.isOver) { await run.runUntil(ceilToMillisecond(next)); }
-  if (displayedTime !== previousTime) { return; } // Somebody looks back meanwhile.
+  if (displayedTime !== previousTime) { return; } // The user has rewound in the meantime.
   displayedTime = Math.min(next, run.recording.end);
   if (displayedTime === run.recording.end && run.isOver) {
-    showNotice(run.recording.violation ? '' : 'Five minutes are over: look back, or begin another cluster.');
+    showNotice(run.recording.violation ? '' : 'The simulation has reached its five-minute limit. Rewind, or create a new cluster.');
     setPlaying(false);
   }
 }
@@ -198,13 +201,14 @@ async function tick(now) {
 }
 
 const playTo = at => new Promise(onReached => {
-  if (displayedTime >= at) { displayedTime = Math.max(0, at - 300e3); } // Whoever played on sees that step again.
+  // Replay the step if playback has already passed it.
+  if (displayedTime >= at) { displayedTime = Math.max(0, at - 300e3); }
   playbackTarget = { at, speed: Math.max(0.02, (at - displayedTime) / tourStepDuration), onReached };
   setPlaying(true);
 });
 
 $('play').onclick = () => {
-  if (!isPlaying && !playbackTarget) { leaveTour(); } // Whoever goes on alone needs no question any more.
+  if (!isPlaying && !playbackTarget) { leaveTour(); } // Manual playback ends the tour.
   setPlaying(!isPlaying);
 };
 $('step').onclick = () => {
@@ -212,7 +216,7 @@ $('step').onclick = () => {
   if (isPlaying) { setPlaying(false); }
   enqueue(async () => {
     let next;
-    const limit = run.recording.end + 1e6; // With nobody left, nothing is sent any more.
+    const limit = run.recording.end + 1e6; // No message is ever sent if all members are down.
     while ((next = run.recording.nextEvent(displayedTime)) === undefined && !run.isOver && run.recording.end < limit) { await run.runUntil(run.recording.end + 1000); }
     displayedTime = next ?? run.recording.end;
     refreshView();
@@ -226,9 +230,9 @@ $('share').onclick = async () => {
   refreshView();
   try {
     await navigator.clipboard.writeText(location.href);
-    showNotice('The address is copied.');
+    showNotice('The link was copied.');
   } catch {
-    showNotice('Copy the address from the top of your browser: it names this moment.');
+    showNotice('Could not copy the link. Copy it from the address bar instead.');
   }
 };
 $('diagram-span').onchange = drawDiagram;
@@ -239,7 +243,7 @@ $('save').onclick = () => {
 $('member-actions').onclick = event => {
   if (!event.target.dataset.fault) { return; }
   inject(() => `${event.target.dataset.fault}-${selectedMember}`);
-  $('ring').scrollIntoView({ block: 'nearest' }); // On a phone it had to make room for the buttons.
+  $('ring').scrollIntoView({ block: 'nearest' }); // On a phone, the ring was scrolled away to show the buttons.
 };
 $('fault-panel').addEventListener('click', event => event.target.dataset.clusterFault && inject(() => event.target.dataset.clusterFault));
 

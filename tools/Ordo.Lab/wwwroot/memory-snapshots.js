@@ -1,10 +1,10 @@
-// Copies of the memory in which the members run, made now and then: whoever goes on from a moment of the past begins at the copy before it, and not at the
-// beginning. A world is nothing but that memory. Pages that did not change since the copy before are kept once.
+// Periodic snapshots of the WebAssembly memory, which holds the whole simulation. To continue from an earlier moment,
+// the lab replays from the preceding snapshot instead of from the start. Snapshots share unchanged pages.
 
-const pageLength = 4096; // Numbers of four bytes.
-const pagesPerBatch = 128; // Pages, which takes about a millisecond.
-const maxSnapshots = 8; // They take some 20 MB each.
-const minInterval = 10e6; // Microseconds of the world between two copies; more, once there are too many.
+const pageLength = 4096; // In 32-bit words.
+const pagesPerBatch = 128; // One batch takes about a millisecond.
+const maxSnapshots = 8; // Each takes about 20 MB.
+const minInterval = 10e6; // In simulated microseconds. The interval doubles whenever maxSnapshots is reached.
 
 const areEqual = (one, other) => {
   for (let index = 0; index < one.length; index++) {
@@ -17,15 +17,16 @@ export class MemorySnapshots {
   #snapshots = [];
   #interval = minInterval;
   #getMemory;
-  #latestCopy = new Int32Array(0); // The newest copy as a whole. Its pages are sorted out between what else there is to do, so that the picture never waits.
+  // A full copy of the newest snapshot. It is split into pages in the background, so that playback does not stall.
+  #latestCopy = new Int32Array(0);
 
-  // `getMemory` gives the bytes as they are now: they move when there are more.
+  // `getMemory` returns the current view of the memory, whose buffer is replaced when the memory grows.
   constructor(getMemory) { this.#getMemory = () => new Int32Array(getMemory().buffer); }
 
   isDue(at) { return at >= this.#snapshots.at(-1).at + this.#interval; }
 
   capture(at) {
-    while (this.#storeNextPages()) { /* The copy before must be whole. */ }
+    while (this.#storeNextPages()) { /* Finish the previous snapshot. */ }
     if (this.#snapshots.length === maxSnapshots) {
       this.#snapshots = this.#snapshots.filter((_, index) => index % 2 === 0);
       this.#interval *= 2;
@@ -37,22 +38,22 @@ export class MemorySnapshots {
     this.#storePagesInBackground();
   }
 
-  // Makes the memory what it was at the newest copy that is not after an instant, and forgets what came after it.
+  // Restores the newest snapshot at or before a time, and discards the later ones.
   restore(at) {
-    while (this.#storeNextPages()) { /* It may be the newest. */ }
+    while (this.#storeNextPages()) { /* Finish the newest snapshot, which may be the one to restore. */ }
     this.#snapshots = this.#snapshots.filter(snapshot => snapshot.at <= at);
     const memory = this.#getMemory();
     const { pages } = this.#snapshots.at(-1);
     pages.forEach((page, index) => memory.set(page, index * pageLength));
     memory.fill(0, pages.length * pageLength);
-    this.#latestCopy = new Int32Array(0); // Of what came after it.
+    this.#latestCopy = new Int32Array(0); // The copy may belong to a discarded snapshot.
   }
 
   #storePagesInBackground() {
     if (this.#storeNextPages()) { setTimeout(() => this.#storePagesInBackground()); }
   }
 
-  // Takes some more pages over, and says whether there are others.
+  // Stores the next batch of pages, and returns whether any remain.
   #storeNextPages() {
     const pages = this.#snapshots.at(-1)?.pages ?? [];
     const previousPages = this.#snapshots.at(-2)?.pages ?? [];

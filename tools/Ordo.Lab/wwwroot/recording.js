@@ -1,4 +1,4 @@
-// What was seen of a run so far, up to `end`, in microseconds of its world. Looking back reads here; the members are not asked again.
+// The recording of a run up to `end`, in simulated microseconds. Rewinding reads it without running the members again.
 
 const firstAfter = (list, at, timeOf) => {
   let [low, high] = [0, list.length];
@@ -9,7 +9,7 @@ const firstAfter = (list, at, timeOf) => {
   return low;
 };
 
-const maxMessageDelay = 2e6; // Of a message, in a storm.
+const maxMessageDelay = 2e6; // The longest delay on a degraded network.
 
 export class Recording {
   frames = [];
@@ -30,7 +30,7 @@ export class Recording {
     this.violation = violation ?? null;
   }
 
-  // Forgets what came after an instant: another story begins there.
+  // Discards everything after a time, where a new timeline begins.
   truncateAfter(at) {
     for (const name of ['frames', 'messages', 'responses', 'events']) {
       this[name].length = firstAfter(this[name], at, entry => entry.at);
@@ -46,13 +46,13 @@ export class Recording {
     return this.messages.slice(from, until).filter(message => (message.arrivesAt || message.at + 8000) > at);
   }
 
-  // The messages that were under way at some time between two instants.
+  // Returns the messages that were in flight during a time range.
   messagesBetween(from, until) {
     return this.messages.slice(firstAfter(this.messages, from - maxMessageDelay, message => message.at), firstAfter(this.messages, until, message => message.at))
       .filter(message => (message.arrivesAt || message.at) > from);
   }
 
-  // What a member was, one span after the other.
+  // Returns the consecutive time spans in which a member had the same status.
   statusSpans(member, from, until) {
     const spans = [];
     const first = Math.max(0, firstAfter(this.frames, from, frame => frame.at) - 1);
@@ -72,7 +72,7 @@ export class Recording {
     return this[name].slice(Math.max(0, until - count), until).reverse();
   }
 
-  // The next instant at which a message leaves or arrives; nothing when it is not known yet.
+  // Returns the next time at which a message is sent or received, or undefined if none has been recorded yet.
   nextEvent(at) {
     const times = this.messages.slice(firstAfter(this.messages, at - maxMessageDelay, message => message.at)).flatMap(message => [message.at, message.arrivesAt]);
     const next = Math.min(...times.filter(time => time > at + 500));

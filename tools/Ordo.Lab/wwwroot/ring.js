@@ -3,7 +3,7 @@
 const center = { x: 300, y: 285 };
 const ringRadius = 200;
 const memberRadius = 52;
-const crossPosition = 0.3; // There stands the cross of a way on which everything is lost.
+const crossPosition = 0.3; // The position of the cross that marks a one-way cut, as a fraction of the line.
 
 const createSvgElement = (name, attributes, parent) => {
   const element = document.createElementNS('http://www.w3.org/2000/svg', name);
@@ -32,7 +32,8 @@ export class Ring {
   #dots = [];
   #layer = document.getElementById('messages');
 
-  // `selectMember(member, event)`, `toggleLink(one, other, oneWay)` and `cutOneWay(from, to)` are what clicks, keys and drawn lines do.
+  // The callbacks `selectMember(member, event)`, `toggleLink(one, other, oneWay)` and `cutOneWay(from, to)` handle
+  // clicks, keys and drags.
   constructor(count, { selectMember, toggleLink, cutOneWay }) {
     this.#positions = Array.from({ length: count }, (_, number) => {
       const angle = (2 * Math.PI * number) / count - Math.PI / 2;
@@ -67,12 +68,13 @@ export class Ring {
     this.#enableDragToCut(cutOneWay);
   }
 
-  // A line that is drawn from one member to another.
+  // Lets the user drag from one member to another to cut that direction.
   #enableDragToCut(cutOneWay) {
     const svg = this.#layer.ownerSVGElement;
     const toSvgPoint = event => new DOMPoint(event.clientX, event.clientY).matrixTransform(svg.getScreenCTM().inverse());
     this.#members.forEach(({ group }, index) => {
-      group.addEventListener('touchmove', event => event.preventDefault(), { passive: false }); // Or the page would scroll.
+      // Prevent the page from scrolling during the drag.
+      group.addEventListener('touchmove', event => event.preventDefault(), { passive: false });
       group.onpointerdown = down => {
         if (!down.isPrimary || down.button) { return; }
         const { x, y } = this.#positions[index];
@@ -112,7 +114,8 @@ export class Ring {
     });
   }
 
-  // `cuts` has the ways on which everything is lost. Only the lines of the chosen member are on the way of the tabulator: there are up to 21.
+  // `cuts` contains the blocked directions. There are up to 21 lines, so only those of the selected member are in the
+  // tab order.
   drawLinks(cuts, selectedMember) {
     this.#links.forEach(({ group, crosses }, name) => {
       const [one, other] = name.split('-');
@@ -122,7 +125,7 @@ export class Ring {
       crosses.forEach((cross, direction) => cross.setAttribute('visibility', status === 'one-way' && lost[direction] ? 'visible' : 'hidden'));
       group.setAttribute('tabindex', [one, other].includes(String(selectedMember)) ? 0 : -1);
       const [from, to] = lost[0] ? [one, other] : [other, one];
-      const label = { cut: 'cut; join it', 'one-way': `nothing from ${from} reaches ${to}; join it` }[status] ?? 'cut it';
+      const label = { cut: 'cut; reconnect it', 'one-way': `nothing from ${from} reaches ${to}; reconnect it` }[status] ?? 'cut it';
       group.setAttribute('aria-label', `Line between ${one} and ${other}: ${label}`);
     });
   }
@@ -138,7 +141,7 @@ export class Ring {
       const [from, to] = [this.#positions[message.from - 1], this.#positions[message.to - 1]];
       const progress = message.arrivesAt ? (at - message.at) / (message.arrivesAt - message.at) : ((at - message.at) / 8000) * 0.5;
       const length = Math.hypot(to.x - from.x, to.y - from.y);
-      const sideOffset = 5 / length; // The two directions of a line do not hide each other.
+      const sideOffset = 5 / length; // Keeps messages in opposite directions from overlapping.
       dot.setAttribute('visibility', 'visible');
       dot.setAttribute('class', message.arrivesAt ? message.kind : `${message.kind} lost`);
       dot.setAttribute('cx', from.x + (to.x - from.x) * progress - (to.y - from.y) * sideOffset);

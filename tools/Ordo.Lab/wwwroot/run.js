@@ -1,14 +1,15 @@
-// The world in its worker, and all that says what happens in it: a seed, a number of members, and the faults that were injected.
+// A simulation that runs in a web worker. The seed, the number of members and the injected faults determine the run.
 import { Recording } from './recording.js';
 
-export const maxDuration = 300e6; // Five minutes of a world: what was seen of it, and the copies of its past, take some 300 MB by then.
+// Five simulated minutes. By then, the recording and the memory snapshots take about 300 MB.
+export const maxDuration = 300e6;
 
 const pendingRequests = new Map();
 let lastRequestId = 0;
 let worker;
 let loadedBug;
 
-// Takes the product's machine, or one with an injected bug.
+// Loads the normal build, or one with an injected bug.
 function ensureWorker(bug) {
   if (loadedBug === bug) { return; }
   worker?.terminate();
@@ -20,12 +21,12 @@ function ensureWorker(bug) {
     error === undefined ? resolve(value) : reject(new Error(error));
   };
   worker.onerror = () => {
-    pendingRequests.forEach(({ reject }) => reject(new Error('The members cannot be loaded: is the whole folder of the lab there, and is your browser of this year or the last?')));
+    pendingRequests.forEach(({ reject }) => reject(new Error('Could not load the simulator. Check that the lab folder is complete and that your browser is up to date.')));
     pendingRequests.clear();
   };
 }
 
-// Asks the worker; its answers come in the order of the questions.
+// Calls a method of the worker. Responses arrive in request order.
 const callWorker = (method, ...args) => new Promise((resolve, reject) => {
   pendingRequests.set(++lastRequestId, { resolve, reject });
   worker.postMessage([lastRequestId, method, ...args]);
@@ -36,14 +37,14 @@ const formatFaults = faults => faults.map(({ at, spec }) => `${at} ${spec}`).joi
 export class Run {
   recording = new Recording();
 
-  // `faults` are { at, spec }, in the order of time; those still to come happen when their time does.
+  // `faults` is a list of { at, spec } in time order. Each fault is injected when its time is reached.
   static async open({ seed, members, faults, bug }) {
     ensureWorker(bug);
     try {
       const build = await callWorker('Open', seed, members, formatFaults(faults));
       return Object.assign(new Run(), { seed, members, faults, bug, build });
     } catch (error) {
-      loadedBug = undefined; // Whoever tries again gets it anew.
+      loadedBug = undefined; // The next attempt starts a new worker.
       throw error;
     }
   }
@@ -52,7 +53,7 @@ export class Run {
 
   async runUntil(at) { this.recording.add(JSON.parse(await callWorker('Run', Math.min(at, maxDuration)))); }
 
-  // Injects a fault at an instant that was seen. That begins another story: nothing happens any more that was still to come.
+  // Injects a fault at a recorded time. This starts a new timeline and discards all later faults.
   async inject(spec, at) {
     this.faults = this.faults.filter(fault => fault.at < at);
     if (at < this.recording.end) {
@@ -64,7 +65,7 @@ export class Run {
     await this.runUntil(at + 1000);
   }
 
-  // The ways on which everything is lost at an instant: `1-3` from member 1 to member 3.
+  // Returns the directions that are blocked at a time. `1-3` is the direction from member 1 to member 3.
   cutsAt(at) {
     const cuts = new Set();
     for (const { spec } of this.faults.filter(fault => fault.at < at)) {

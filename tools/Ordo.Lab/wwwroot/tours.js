@@ -1,4 +1,4 @@
-// Short stories of a run that was prepared: a seed and what is done to it. Each asks for a guess before its decisive step.
+// Guided tours. Each has a seed and a list of faults, and asks the user to predict its key steps.
 import { parseFaults } from './url-fragment.js';
 
 const $ = id => document.getElementById(id);
@@ -13,7 +13,8 @@ const createButton = (text, onActivate) => {
 
 const createParagraph = text => Object.assign(document.createElement('p'), { textContent: text });
 
-// `startRun` opens a world, given as in an address; `playTo` plays on to an instant and is done when that is reached. Gives what ends a tour.
+// Sets up the tours, and returns a function that leaves the current one. `startRun` takes the same options as the URL.
+// `playTo` resolves when playback reaches a time.
 export async function initialize(startRun, playTo) {
   const tours = await (await fetch('tours.json')).json();
   const select = $('tours');
@@ -24,7 +25,7 @@ export async function initialize(startRun, playTo) {
   $('injected-bug').append(...tours.filter(tour => tour.bug).map(tour => new Option(tour.name, tour.bug)));
   select.onchange = () => start(tours[select.value]);
 
-  let latestTourId = 0; // Of each tour that is left, nothing more is told.
+  let latestTourId = 0; // Incrementing this cancels the pending steps of the previous tour.
 
   const show = (...content) => {
     $('tour-content').replaceChildren(...content);
@@ -59,9 +60,9 @@ export async function initialize(startRun, playTo) {
     if (tourId !== latestTourId) { return; }
     const verdict = guess === undefined ? [] : [Object.assign(createParagraph(guess === step.correctIndex ? 'You were right.' : `Not quite. The answer was: “${step.answers[step.correctIndex]}”.`), { className: 'verdict' })];
     const next = tour.steps[index + 1];
-    show(...verdict, createParagraph(step.text), ...(!next ? [createButton('Once more', () => start(tour))]
+    show(...verdict, createParagraph(step.text), ...(!next ? [createButton('Restart the tour', () => start(tour))]
       : next.question ? [createParagraph(next.question), ...next.answers.map((answer, answerIndex) => createButton(answer, () => playStep(tour, index + 1, answerIndex)))]
-      : [createButton('Go on', () => playStep(tour, index + 1))]));
+      : [createButton('Continue', () => playStep(tour, index + 1))]));
   }
 
   return leave;

@@ -1,4 +1,5 @@
-// The address of a moment: #seed=7&members=5&do=kill-2@12.5,start-2@14&at=15.25&build=0.1.0. Times are seconds, to the millisecond.
+// Parses and formats the URL fragment that identifies a moment. Times are in seconds, with millisecond precision.
+// Example: #seed=7&members=5&do=kill-2@12.5,start-2@14&at=15.25&build=0.1.0
 
 const formatSeconds = at => String(at / 1e6);
 const parseSeconds = text => Math.max(0, Math.round(Number(text) * 1e3) * 1e3) || 0;

@@ -1,15 +1,15 @@
-// The worker in which the members run, so that the page never waits for them. It is asked for one thing at a time. Its name is that of a bug that was
-// injected into its machine, or nothing.
+// The web worker that runs the simulation, so that the page stays responsive. It handles one request at a time.
+// The worker's name is the name of the injected bug, or empty for the normal build.
 import { MemorySnapshots } from './memory-snapshots.js';
 
-// Compiling what runs often gains nothing here, and it would be kept outside of the memory that is copied.
+// JIT compilation gains nothing here, and its output would live outside the memory that snapshots copy.
 const interpreterOnlyOptions = ['traces', 'interp-entry', 'jit-call'].map(feature => `--no-jiterpreter-${feature}-enabled`);
 
 const loadRuntime = async () => {
   try {
     return (await import(`./_framework/dotnet${name && '.'}${name}.js`)).dotnet;
   } catch {
-    throw new Error(name ? `No machine with the injected bug "${name}" is here.` : 'The members cannot be loaded: is the whole folder of the lab there?');
+    throw new Error(name ? `The build with the injected bug "${name}" was not found.` : 'Could not load the simulator. Check that the lab folder is complete.');
   }
 };
 
@@ -19,7 +19,7 @@ const lab = (async () => {
   const { Program } = (await getAssemblyExports(getConfig().mainAssemblyName)).Ordo.Lab;
   let snapshots;
   const captureSnapshot = async at => {
-    await new Promise(resolve => setTimeout(resolve)); // What the runtime has put off is done by then.
+    await new Promise(resolve => setTimeout(resolve)); // Let the runtime finish its deferred work.
     snapshots.capture(at);
   };
   return {
@@ -42,7 +42,7 @@ const lab = (async () => {
   };
 })();
 
-// Not by `onmessage`: where that is set, .NET takes the worker for one of its own.
+// Do not use `onmessage`. If it is set, .NET treats this worker as one of its own threads.
 addEventListener('message', async ({ data: [requestId, method, ...args] }) => {
   try {
     postMessage([requestId, await (await lab)[method](...args)]);

@@ -3,9 +3,9 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// INVARIANTS 4: the cluster gets older as time passes, whatever a minority of clocks shows: never faster than the
-/// fastest monotonic clock of a member, and without faults hardly slower. It may stand still meanwhile: then things
-/// live longer. A member alone has no other clock than its own, and is not judged by how fast it gets older.
+/// Checks that cluster time follows real time, even if a minority of the clocks is wrong. It must never run faster than
+/// the fastest monotonic clock, and may stall only during faults. A single member has only its own clock, so the upper
+/// limit does not apply to it.
 /// </summary>
 /// <param name="memberCount">The number of members.</param>
 /// <param name="isRestored">
@@ -22,7 +22,6 @@ internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = fals
     private (Instant Time, long ClusterTimeMs) _lastSample;
     private Instant _faultsEndAt = Instant.DistantFuture;
 
-    /// <summary>A command took effect, and the cluster had an age by then.</summary>
     public void OnCommandApplied(Instant now, long clusterTimeMs)
     {
         _lastSample = (now, clusterTimeMs);
@@ -36,15 +35,14 @@ internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = fals
         {
             throw new InvariantViolationException(
                 nameof(ClusterTimeChecker),
-                $"the cluster got {clusterTimeMs - startMs} ms older within {(now - start).TotalMilliseconds:F0} ms"
+                $"cluster time advanced {clusterTimeMs - startMs} ms in {(now - start).TotalMilliseconds:F0} ms"
             );
         }
     }
 
-    /// <summary>From an instant on there are no faults.</summary>
     public void SetFaultsEndTime(Instant instant) => _faultsEndAt = instant;
 
-    /// <summary>Everything is over.</summary>
+    /// <summary>Checks that cluster time kept advancing after the faults ended.</summary>
     public void CheckFinalState()
     {
         if (
@@ -54,7 +52,7 @@ internal sealed class ClusterTimeChecker(int memberCount, bool isRestored = fals
         {
             throw new InvariantViolationException(
                 nameof(ClusterTimeChecker),
-                $"the cluster got only {_lastSample.ClusterTimeMs - startMs} ms older within {(_lastSample.Time - start).TotalMilliseconds:F0} ms without faults"
+                $"cluster time advanced only {_lastSample.ClusterTimeMs - startMs} ms in {(_lastSample.Time - start).TotalMilliseconds:F0} ms without faults"
             );
         }
     }

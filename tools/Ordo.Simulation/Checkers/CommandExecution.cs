@@ -2,10 +2,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>One command as it took effect: its position, what was ordered, and what came of it.</summary>
+/// <summary>An applied command with its position and result.</summary>
 internal sealed record CommandExecution(ulong Position, CommandEnvelope Envelope, CommandResult Result)
 {
-    /// <summary>Whether ids were given now, and not repeated from an earlier execution.</summary>
+    /// <summary>Whether the command issued new IDs instead of replaying a stored result.</summary>
     public bool IssuesNewIds =>
         Envelope.Command is NextIdsCommand && Result is { Status: CommandStatus.Ok, IsReplayed: false };
 }

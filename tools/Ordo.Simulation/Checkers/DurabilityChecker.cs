@@ -4,16 +4,15 @@ using Ordo.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// INVARIANTS 5 and 19: what is delivered anywhere is flushed on a majority, and what was flushed of it on a member is
-/// still there when that member has started again. It keeps its own account of each disk, from the flushes that ended.
+/// Checks that a quorum has flushed every committed entry, and that a member still has its flushed, committed entries
+/// after a restart. The checker tracks each disk through its completed flushes.
 /// </summary>
 internal sealed class DurabilityChecker
 {
-    private readonly Dictionary<MemberId, DurableLog> _durableLogs = []; // A replaced one is another one.
+    // Each generation of a member has its own log.
+    private readonly Dictionary<MemberId, DurableLog> _durableLogs = [];
 
-    /// <summary>
-    /// What one disk holds for certain: everything up to a snapshot, and the terms of the entries behind.
-    /// </summary>
+    /// <summary>The durable contents of one disk: a snapshot and the terms of the entries after it.</summary>
     private sealed class DurableLog
     {
         public LogIndex SnapshotIndex { get; set; }
@@ -23,7 +22,7 @@ internal sealed class DurabilityChecker
         public bool ContainsEntry(LogIndex index, Term term) =>
             index <= SnapshotIndex || (index.Value <= EntryTerms.Count && EntryTerms[(int)index.Value - 1] == term);
 
-        /// <summary>Entries follow an index; a gap before them is what a snapshot covers.</summary>
+        /// <summary>Replaces the entries after an index. Any gap before them is covered by a snapshot.</summary>
         public void ReplaceEntriesAfter(LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries)
         {
             if (previousIndex.Value < EntryTerms.Count)
@@ -43,17 +42,15 @@ internal sealed class DurabilityChecker
         }
     }
 
-    /// <summary>A record with entries behind an index is flushed.</summary>
     public void OnEntriesFlushed(MemberId member, LogIndex previousIndex, ReadOnlySpan<RaftEntry> entries) =>
         GetOrCreateDurableLog(member).ReplaceEntriesAfter(previousIndex, entries);
 
-    /// <summary>A snapshot from the leader is durable.</summary>
     public void OnSnapshotInstalled(MemberId member, LogIndex index) =>
         GetOrCreateDurableLog(member).SnapshotIndex = LogIndex.Max(GetOrCreateDurableLog(member).SnapshotIndex, index);
 
-    /// <summary>A member delivers an entry as the first.</summary>
+    /// <summary>Checks an entry when the first member applies it.</summary>
     /// <param name="memberships">
-    /// Those that may be in force: a leader counts by the newest one, and others hear of that later.
+    /// The memberships that may be in effect. A leader uses the newest one before the other members learn of it.
     /// </param>
     public void OnCommitted(MemberId member, LogIndex index, Term term, IEnumerable<Membership> memberships)
     {
@@ -69,16 +66,16 @@ internal sealed class DurabilityChecker
                 .Select(disk => $"M{disk.Key.Value}/{disk.Key.Generation}");
             throw new InvariantViolationException(
                 nameof(DurabilityChecker),
-                $"M{member} delivers entry {index} of term {term}, which is flushed on {string.Join(", ", flushedOn)} only"
+                $"M{member} applied entry {index} of term {term}, which is flushed on {string.Join(", ", flushedOn)} only"
             );
         }
     }
 
-    /// <summary>A member has read its disk.</summary>
+    /// <summary>Checks that a restarted member has lost no committed entry that it had flushed.</summary>
     /// <param name="member">The member.</param>
-    /// <param name="snapshotIndex">What its snapshot covers.</param>
-    /// <param name="entries">The entries behind it.</param>
-    /// <param name="committed">What was delivered anywhere so far.</param>
+    /// <param name="snapshotIndex">The last index that its snapshot covers.</param>
+    /// <param name="entries">The entries after the snapshot.</param>
+    /// <param name="committed">The entries that have been committed so far.</param>
     public void OnMemberRecovered(
         MemberId member,
         LogIndex snapshotIndex,
@@ -102,11 +99,11 @@ internal sealed class DurabilityChecker
             {
                 throw new InvariantViolationException(
                     nameof(DurabilityChecker),
-                    $"M{member} started again without entry {index} of term {term}, which was flushed there and delivered"
+                    $"M{member} restarted without entry {index} of term {term}, which was flushed there and committed"
                 );
             }
 
-            return; // What comes before is equal as well: the terms of a log only rise (LogMatchingChecker).
+            return; // By the Log Matching property, the earlier entries are equal too.
         }
     }
 

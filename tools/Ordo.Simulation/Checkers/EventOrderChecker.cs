@@ -14,7 +14,7 @@ internal sealed class EventOrderChecker(MemberId member, IReadOnlyList<StateEven
 {
     private int _nextEventIndex;
 
-    /// <summary>The state was loaded from a snapshot, so the events up to its position are never delivered.</summary>
+    /// <summary>Skips the events that a loaded snapshot covers, because they are never delivered.</summary>
     public void OnStateLoaded(ulong position)
     {
         while (IsUndeliveredEventAtOrBefore(position))
@@ -38,7 +38,7 @@ internal sealed class EventOrderChecker(MemberId member, IReadOnlyList<StateEven
         }
     }
 
-    /// <summary>A reply or a read shows the state at this position.</summary>
+    /// <summary>Checks that all events up to the position of a reply or read have been delivered.</summary>
     public void OnAnswer(ulong position)
     {
         if (IsUndeliveredEventAtOrBefore(position))

@@ -4,8 +4,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// INVARIANTS 12 to 15: each origin, key and (session, number) is executed once, in the order of its member's numbers;
-/// every answer to a request is that of the one execution; what was refused as not done has no effect.
+/// Checks that each origin, idempotency key and session request is applied once, and that origins are applied in order.
+/// Every response must match that one execution. A request that failed as unavailable must have no effect.
 /// </summary>
 internal sealed class ExactlyOnceChecker
 {
@@ -17,9 +17,7 @@ internal sealed class ExactlyOnceChecker
         AtMostOnceRequestCounts
     > _atMostOnceRequestCounts = [];
 
-    /// <summary>
-    /// Requests without key and session at one life of a member: how many took effect, and how many may have.
-    /// </summary>
+    /// <summary>Counts the outcomes of one incarnation's requests that have no idempotency key or session.</summary>
     private sealed class AtMostOnceRequestCounts
     {
         public int AppliedCount { get; set; }
@@ -29,9 +27,7 @@ internal sealed class ExactlyOnceChecker
         public int UnknownOutcomeCount { get; set; }
     }
 
-    /// <summary>
-    /// Whose key a command carries: keys of sequences and of topics have nothing to do with each other.
-    /// </summary>
+    /// <summary>Returns a command's idempotency key and its scope. Sequences and topics have separate scopes.</summary>
     public static (string Name, string Key)? GetScopedIdempotencyKey(Command command) =>
         command switch
         {
@@ -56,7 +52,6 @@ internal sealed class ExactlyOnceChecker
         _lastCommandNumberByIncarnation[incarnation] = envelope.Origin.CommandNumber;
     }
 
-    /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
     {
         CheckCommandNumberIsConsecutive(execution);
@@ -80,33 +75,33 @@ internal sealed class ExactlyOnceChecker
         }
     }
 
-    /// <summary>A keyed request is answered: gives the execution that it must be the answer of.</summary>
+    /// <summary>Checks the response for an idempotency key, and returns the execution that it matches.</summary>
     public CommandExecution CheckResponse(string name, string key, in CommandResult result)
     {
         var original = _executionsByIdempotencyKey.GetValueOrDefault((name, key))
-            ?? throw CreateViolation($"key {key} of {name} was answered and never took effect");
+            ?? throw CreateViolation($"key {key} of {name} has a response but was never applied");
         return CheckSameResult(original, result, $"key {key} of {name}");
     }
 
-    /// <summary>A session's request is answered: gives the execution that it must be the answer of.</summary>
+    /// <summary>Checks the response to a session request, and returns the execution that it matches.</summary>
     public CommandExecution CheckResponse(SessionRequestId request, in CommandResult result)
     {
         var description = $"request {request.RequestNumber} of session {request.SessionId}";
         var original = _executionsBySessionRequest.GetValueOrDefault((request.SessionId, request.RequestNumber))
-            ?? throw CreateViolation($"{description} was answered and never took effect");
+            ?? throw CreateViolation($"{description} has a response but was never applied");
         return CheckSameResult(original, result, description);
     }
 
-    /// <summary>A request under a key that was used for something else is refused.</summary>
+    /// <summary>Checks that a key that was rejected as reused has been used before.</summary>
     public void CheckKeyReuseRejection(string name, string key)
     {
         if (!_executionsByIdempotencyKey.ContainsKey((name, key)))
         {
-            throw CreateViolation($"key {key} of {name} was refused as used for another request, but was never used");
+            throw CreateViolation($"key {key} of {name} was rejected as reused, but was never used");
         }
     }
 
-    /// <summary>A request without key and session ended: with an answer, or with an unknown outcome.</summary>
+    /// <summary>Records the outcome of a request that has no idempotency key or session.</summary>
     public void OnAtMostOnceRequestCompleted(
         MemberId member,
         ulong incarnation,
@@ -119,16 +114,18 @@ internal sealed class ExactlyOnceChecker
         counts.UnknownOutcomeCount += acknowledged ? 0 : 1;
     }
 
-    /// <summary>Every attempt of a keyed request was refused as not done.</summary>
+    /// <summary>Checks that a request had no effect after all of its attempts failed as unavailable.</summary>
     public void CheckNeverApplied(string name, string key)
     {
         if (_executionsByIdempotencyKey.ContainsKey((name, key)))
         {
-            throw CreateViolation($"key {key} of {name} was refused as not done each time, and took effect");
+            throw CreateViolation($"key {key} of {name} was applied, although every attempt failed as unavailable");
         }
     }
 
-    /// <summary>Everything is over: nothing took effect that nobody asked for or that was refused.</summary>
+    /// <summary>
+    /// Checks that all acknowledged requests were applied, and that any others had an unknown outcome.
+    /// </summary>
     public void CheckFinalState()
     {
         foreach (var ((member, incarnation, name, count), counts) in _atMostOnceRequestCounts)
@@ -139,8 +136,9 @@ internal sealed class ExactlyOnceChecker
             )
             {
                 throw CreateViolation(
-                    $"of the requests for {count} of {name} at M{member} (boot {incarnation}) {counts.AcknowledgedCount} were answered and {counts.UnknownOutcomeCount} unknown, "
-                        + $"but {counts.AppliedCount} took effect"
+                    $"{counts.AppliedCount} requests for {count} IDs of {name} at M{member} "
+                        + $"(incarnation {incarnation}) were applied, but {counts.AcknowledgedCount} were "
+                        + $"acknowledged and {counts.UnknownOutcomeCount} had an unknown outcome"
                 );
             }
         }
@@ -156,7 +154,7 @@ internal sealed class ExactlyOnceChecker
     ) =>
         original.Result with { Replay = ReplaySource.None } == response with { Replay = ReplaySource.None }
             ? original
-            : throw CreateViolation($"{description} was answered {response}, but it got {original.Result}");
+            : throw CreateViolation($"{description} returned {response}, but its result was {original.Result}");
 
     private void OnAppliedWithIdempotencyKey((string Name, string Key) key, CommandExecution execution)
     {

@@ -3,17 +3,13 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// INVARIANTS 22: the feature level rises only when every member runs a program that knows the new one.
-/// </summary>
+/// <summary>Checks that the feature level rises only when every member supports the new level.</summary>
 internal sealed class FeatureLevelChecker
 {
     private readonly Dictionary<MemberId, int> _supportedLevelByMember = [];
 
-    /// <summary>The program on a member knows the levels up to this one.</summary>
     public void SetMemberSupportedLevel(MemberId member, int level) => _supportedLevelByMember[member] = level;
 
-    /// <summary>A command took effect while these were the members.</summary>
     public void OnCommandApplied(CommandExecution execution, IReadOnlyList<MemberId> members)
     {
         if (execution.Envelope.Command is RaiseFeatureLevelCommand raise)
@@ -22,7 +18,6 @@ internal sealed class FeatureLevelChecker
         }
     }
 
-    /// <summary>The level rises, unless it is there already, and these members must know it.</summary>
     private void OnLevelRaised(int targetLevel, ulong position, IReadOnlyList<MemberId> members)
     {
         foreach (
@@ -35,7 +30,7 @@ internal sealed class FeatureLevelChecker
             {
                 throw new InvariantViolationException(
                     nameof(FeatureLevelChecker),
-                    $"the feature level rose to {targetLevel} at position {position}, and M{member} knows only {level}"
+                    $"the feature level rose to {targetLevel} at position {position}, but M{member} supports only {level}"
                 );
             }
         }

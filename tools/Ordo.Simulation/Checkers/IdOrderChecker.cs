@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Ids are unique and each is exactly one step after the one before: of every sequence, in the order of execution, from
-/// its creation to its removal. What a client was told is what was given, and nobody else was told the same.
+/// Checks that each ID of a sequence is exactly one step after the previous one, from the creation of the sequence to
+/// its removal. Clients must receive only issued IDs, and no two requests may receive the same ID.
 /// </summary>
 internal sealed class IdOrderChecker
 {
@@ -12,7 +12,6 @@ internal sealed class IdOrderChecker
     private readonly Dictionary<(string Name, long First), CommandExecution> _executionsByFirstId = [];
     private readonly HashSet<ulong> _acknowledgedPositions = [];
 
-    /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
     {
         switch (execution.Envelope.Command)
@@ -36,7 +35,7 @@ internal sealed class IdOrderChecker
         }
     }
 
-    /// <summary>The execution that gave these ids; it may be told to one request only.</summary>
+    /// <summary>Checks that the IDs were issued and returned only once, and returns their execution.</summary>
     public CommandExecution CheckResponse(string name, in CommandResult result)
     {
         if (
@@ -47,7 +46,7 @@ internal sealed class IdOrderChecker
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"a client was told {result.Ids.FirstId}..{result.Ids.LastId} of {name}, which were never given"
+                $"a client received {result.Ids.FirstId}..{result.Ids.LastId} of {name}, which were never issued"
             );
         }
 
@@ -55,7 +54,7 @@ internal sealed class IdOrderChecker
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"two clients were told {result.Ids.FirstId}..{result.Ids.LastId} of {name}"
+                $"two clients received {result.Ids.FirstId}..{result.Ids.LastId} of {name}"
             );
         }
 
@@ -65,7 +64,8 @@ internal sealed class IdOrderChecker
     private void OnIdsIssued(NextIdsCommand next, CommandExecution execution)
     {
         var result = execution.Result;
-        var (last, step) = _lastIdAndStepBySequence.GetValueOrDefault(next.Name, (0, 1)); // An unknown sequence is created by its first id.
+        // The first request for an ID creates a missing sequence.
+        var (last, step) = _lastIdAndStepBySequence.GetValueOrDefault(next.Name, (0, 1));
         if (
             result.Ids.FirstId != last + step
             || result.Ids.Step != step
@@ -74,7 +74,7 @@ internal sealed class IdOrderChecker
         {
             throw new InvariantViolationException(
                 nameof(IdOrderChecker),
-                $"{next.Name} gave {result.Ids.FirstId}..{result.Ids.LastId} at position {execution.Position}, {last} was the last id before"
+                $"{next.Name} issued {result.Ids.FirstId}..{result.Ids.LastId} at position {execution.Position}, but the previous ID was {last}"
             );
         }
 

@@ -5,9 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// All checkers of a run, and the one order they measure by: each entry, when the first member delivers it, is applied
-/// to a state of their own, and what comes of it is an <see cref="CommandExecution"/> that ids, exactly-once and reads are
-/// judged by.
+/// Holds the checkers of a run and their reference state. When the first member applies an entry, the reference state
+/// applies it too. The checkers compare responses and reads with the resulting <see cref="CommandExecution"/>.
 /// </summary>
 internal sealed class InvariantCheckers
 {
@@ -108,7 +107,7 @@ internal sealed class InvariantCheckers
         _onCommandApplied = numbers.OnCommandApplied + observer;
     }
 
-    /// <summary>A member delivers an entry.</summary>
+    /// <summary>Checks an entry that a member has applied.</summary>
     public void OnEntryApplied(MemberId member, in RaftEntry entry, Instant now)
     {
         if (!StateMachineSafetyChecker.OnEntryApplied(member, entry))
@@ -140,7 +139,7 @@ internal sealed class InvariantCheckers
         }
     }
 
-    /// <summary>A reader of a topic was told that the history is gone.</summary>
+    /// <summary>Checks an offset-out-of-range response against the reference state.</summary>
     public void CheckOffsetOutOfRange(string topic, TopicCursor from, TopicPage page) =>
         RetentionChecker.CheckOffsetOutOfRange(from, page, _referenceState.Topics.Find(topic));
 
@@ -160,7 +159,8 @@ internal sealed class InvariantCheckers
         _onCommandApplied?.Invoke(execution);
         if (CommandGenerator.TargetsGeneratedName(execution.Envelope.Command))
         {
-            ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution); // The checkers below model only what the other clients do.
+            // The checkers below model only the commands of the other clients.
+            ExactlyOnceChecker.CheckCommandNumberIsConsecutive(execution);
             return;
         }
 

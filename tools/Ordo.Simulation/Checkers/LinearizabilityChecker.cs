@@ -1,20 +1,18 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Linearizability (Herlihy and Wing, 1990) of commands and reads together, with the position as the point where each
-/// takes effect: whatever a client was answered before a request began lies before that request's own position. A read
-/// may share the position of what it sees.
+/// Checks that commands and reads are linearizable (Herlihy and Wing, 1990), with the position as the linearization
+/// point. A command must take effect after every position that was acknowledged before it began. A read must see at
+/// least those positions.
 /// </summary>
 internal sealed class LinearizabilityChecker
 {
-    /// <summary>
-    /// The highest position that some client has been answered from: what a request that begins now may not fall
-    /// behind.
-    /// </summary>
+    /// <summary>The highest position that any client has seen in a response.</summary>
     public ulong HighestAcknowledgedPosition { get; private set; }
 
     /// <summary>
-    /// A command that began when <paramref name="startPosition"/> was answered is answered from its execution at a position.
+    /// Checks that a command took effect after <paramref name="startPosition"/>, the highest acknowledged position when
+    /// it began.
     /// </summary>
     public void OnCommandCompleted(ulong startPosition, ulong position, string description)
     {
@@ -22,7 +20,7 @@ internal sealed class LinearizabilityChecker
         {
             throw new InvariantViolationException(
                 nameof(LinearizabilityChecker),
-                $"{description} took effect at position {position}, although position {startPosition} was answered before it was asked for"
+                $"{description} took effect at position {position}, although position {startPosition} was acknowledged before it began"
             );
         }
 
@@ -30,7 +28,8 @@ internal sealed class LinearizabilityChecker
     }
 
     /// <summary>
-    /// A linearizable read that began when <paramref name="startPosition"/> was answered has seen the state at a position.
+    /// Checks that a linearizable read saw at least <paramref name="startPosition"/>, the highest acknowledged position
+    /// when it began.
     /// </summary>
     public void OnReadCompleted(ulong startPosition, ulong position, string description)
     {
@@ -38,7 +37,7 @@ internal sealed class LinearizabilityChecker
         {
             throw new InvariantViolationException(
                 nameof(LinearizabilityChecker),
-                $"{description} saw position {position}, although position {startPosition} was answered before it was asked for"
+                $"{description} saw position {position}, although position {startPosition} was acknowledged before it began"
             );
         }
 

@@ -2,34 +2,29 @@ using Ordo.Raft;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// When no fault is on any more, every request ends, with a result if it may be tried again, and all members reach the
-/// same place.
-/// </summary>
+/// <summary>Checks that all requests complete and all members reach the same index after the faults end.</summary>
 internal sealed class LivenessChecker
 {
-    /// <summary>Whether everything has come to rest.</summary>
     public bool HasConverged(int unfinishedClients, IReadOnlyList<LogIndex?> applied) =>
         unfinishedClients == 0
         && applied.Count > 0
         && applied[0] is not null
         && applied.All(index => index == applied[0]);
 
-    /// <summary>The time given for that is over.</summary>
     public void CheckConverged(int unfinishedClients, IReadOnlyList<LogIndex?> applied)
     {
         if (!HasConverged(unfinishedClients, applied))
         {
             throw new InvariantViolationException(
                 nameof(LivenessChecker),
-                $"long after the last fault {unfinishedClients} clients still wait, and the members have applied {string.Join(", ", applied.Select(FormatAppliedIndex))}"
+                $"the cluster did not converge: {unfinishedClients} clients are waiting, and the members have applied {string.Join(", ", applied.Select(FormatAppliedIndex))}"
             );
         }
     }
 
     /// <summary>
-    /// A sound majority is there, and some clients ask it all the time: one of them was answered a short while ago, a
-    /// few elections at most.
+    /// Checks that a client received a result recently. The caller ensures that a healthy quorum exists and that
+    /// clients keep sending requests.
     /// </summary>
     public static void CheckProgressDuringFault(string fault, TimeSpan sinceLastResponse, TimeSpan electionTimeout)
     {
@@ -37,7 +32,7 @@ internal sealed class LivenessChecker
         {
             throw new InvariantViolationException(
                 nameof(LivenessChecker),
-                $"{fault}: nobody was answered for {sinceLastResponse.TotalSeconds:F1} s"
+                $"{fault}: no client received a result for {sinceLastResponse.TotalSeconds:F1} s"
             );
         }
     }

@@ -4,15 +4,15 @@ using Ordo.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Log Matching (Raft, figure 3): logs that hold an entry of the same term at the same index are equal up to there. By
-/// induction it is enough that such entries are equal and follow entries of the same term.
+/// Checks Log Matching (Raft paper, figure 3). Logs that have an entry with the same index and term are equal up to
+/// that entry. By induction, it is enough that such entries are equal and follow entries of the same term.
 /// </summary>
 internal sealed class LogMatchingChecker
 {
     private readonly Dictionary<(LogIndex Index, Term Term), (Term PreviousTerm, ulong ContentHash)> _observedEntries =
     [];
 
-    /// <summary>A member's log holds an entry.</summary>
+    /// <summary>Checks an entry that a member has appended to its log.</summary>
     /// <param name="member">The member.</param>
     /// <param name="entry">The entry.</param>
     /// <param name="previousTerm">The term of the entry before it.</param>
@@ -26,7 +26,7 @@ internal sealed class LogMatchingChecker
         {
             throw new InvariantViolationException(
                 nameof(LogMatchingChecker),
-                $"entry {entry.Index} of term {entry.Term} on M{member} is another one than elsewhere, or follows another term"
+                $"entry {entry.Index} of term {entry.Term} on M{member} differs from another copy in content or previous term"
             );
         }
     }

@@ -4,8 +4,8 @@ using Ordo.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One membership follows another, each by one vote at most, so that any two majorities of neighbours have a member in
-/// common (thesis §4.1); and no life of a member comes back.
+/// Checks that each membership change affects at most one voter, so that the old and new quorums overlap (Ongaro's
+/// thesis, section 4.1). It also checks that a removed generation of a member never returns.
 /// </summary>
 internal sealed class MembershipChangeChecker(Membership initial)
 {
@@ -17,15 +17,15 @@ internal sealed class MembershipChangeChecker(Membership initial)
         : this(new Membership(members)) { }
 
     /// <summary>
-    /// The last one that was delivered, and those that were in some log and may come next: a leader counts by its own.
+    /// The committed membership and the observed ones that may follow it. A leader uses the newest membership in its
+    /// log, even before it is committed.
     /// </summary>
     public IEnumerable<Membership> PossiblyActiveMemberships =>
         [_committedMembership, .. _observedMemberships.Where(_committedMembership.DiffersByAtMostOneVoter)];
 
-    /// <summary>Who takes part, by what was delivered.</summary>
     public Membership CommittedMembership => _committedMembership;
 
-    /// <summary>A member's log says who takes part.</summary>
+    /// <summary>Records a membership that appears in a member's log.</summary>
     public void OnMembershipObserved(Membership members)
     {
         if (!_observedMemberships.Exists(observed => observed.Voters.SequenceEqual(members.Voters)))
@@ -34,7 +34,7 @@ internal sealed class MembershipChangeChecker(Membership initial)
         }
     }
 
-    /// <summary>A member delivers an entry as the first.</summary>
+    /// <summary>Checks an entry when the first member applies it.</summary>
     public void OnCommitted(MemberId member, in RaftEntry entry)
     {
         if (entry.Kind != EntryKind.ConfigurationChange)
@@ -47,7 +47,7 @@ internal sealed class MembershipChangeChecker(Membership initial)
         {
             throw new InvariantViolationException(
                 nameof(MembershipChangeChecker),
-                $"M{member} delivers entry {entry.Index}, which changes more than one vote"
+                $"M{member} applied entry {entry.Index}, which changes more than one voter"
             );
         }
 
@@ -56,7 +56,7 @@ internal sealed class MembershipChangeChecker(Membership initial)
         {
             throw new InvariantViolationException(
                 nameof(MembershipChangeChecker),
-                $"entry {entry.Index} brings a life of M{returned} back that had ended"
+                $"entry {entry.Index} adds a removed generation of M{returned}"
             );
         }
 

@@ -37,7 +37,6 @@ internal sealed class NumberUniquenessChecker
             .Keys.Where(counter => counter.Name == name && !_periodsInBackup.Contains(counter))
             .All(counter => StateCoversLastIssuedNumber(state, counter));
 
-    /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
     {
         if (execution.Result is not { Status: CommandStatus.Ok, IsReplayed: false })
@@ -62,7 +61,7 @@ internal sealed class NumberUniquenessChecker
         }
     }
 
-    /// <summary>The cluster is lost, and the next one is restored from this backup.</summary>
+    /// <summary>Records that the cluster was lost and the next one is restored from this backup.</summary>
     public void OnRestore(IStateView backup)
     {
         _closedPeriods.Clear();

@@ -1,15 +1,15 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A read, linearizable or local, sees what the sequence held at the position it was answered from; a local one never
-/// falls back on one member's life.
+/// Checks that every read returns the sequence's value at the position of the read, and that local reads on one
+/// incarnation of a member never go backward.
 /// </summary>
 internal sealed class ReadValueChecker
 {
     private readonly Dictionary<string, List<(ulong Position, long? Last)>> _valueHistoryBySequence = [];
     private readonly Dictionary<string, ulong> _lastLocalReadPositionByIncarnation = [];
 
-    /// <summary>A sequence has another last id from a position on; null when it was removed.</summary>
+    /// <summary>Records a sequence's last ID at a position. Null means that the sequence was removed.</summary>
     public void OnSequenceLastIdChanged(string name, ulong position, long? last)
     {
         if (!_valueHistoryBySequence.TryGetValue(name, out var values))
@@ -20,7 +20,6 @@ internal sealed class ReadValueChecker
         values.Add((position, last));
     }
 
-    /// <summary>A read has seen a value at a position.</summary>
     public void CheckRead(string name, ulong position, long? last)
     {
         var expected = GetLastIdAtPosition(name, position);
@@ -28,12 +27,11 @@ internal sealed class ReadValueChecker
         {
             throw new InvariantViolationException(
                 nameof(ReadValueChecker),
-                $"a read of {name} saw {FormatValue(last)} at position {position}, it was {FormatValue(expected)}"
+                $"a read of {name} saw {FormatValue(last)} at position {position} instead of {FormatValue(expected)}"
             );
         }
     }
 
-    /// <summary>One life of a member has answered a local read from a position.</summary>
     public void CheckLocalReadIsMonotonic(string incarnation, ulong position)
     {
         if (_lastLocalReadPositionByIncarnation.TryGetValue(incarnation, out var previous) && position < previous)

@@ -3,17 +3,17 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Each document gets the next number of the year of its date, no two numbers have the same text, and none is void and
-/// given again. At the end every number ever given is in the register or in an archive, with what became of it.
+/// Checks that each document gets the next number of its year, that formatted numbers are unique, and that a voided
+/// number is never returned again. At the end, every issued number must be in the register or an archive with the
+/// correct status.
 /// </summary>
 internal sealed class RegisterNumberChecker
 {
-    private readonly Dictionary<string, bool> _isVoidByIssuedNumber = []; // By their texts; whether they are void.
+    private readonly Dictionary<string, bool> _isVoidByIssuedNumber = []; // The key is the formatted number.
     private readonly Dictionary<int, (long Last, DateOnly Date)> _lastNumberByYear = [];
     private readonly HashSet<string> _closedPeriods = [];
     private readonly Dictionary<string, bool> _isVoidByArchivedNumber = [];
 
-    /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
     {
         var result = execution.Result;
@@ -24,7 +24,7 @@ internal sealed class RegisterNumberChecker
                 {
                     if (_isVoidByIssuedNumber.GetValueOrDefault(result.Ids.Template!.Format(id)))
                     {
-                        throw CreateViolation($"{result.Ids.Template!.Format(id)} is void and was given again");
+                        throw CreateViolation($"{result.Ids.Template!.Format(id)} is void and was issued again");
                     }
                 }
 
@@ -38,7 +38,7 @@ internal sealed class RegisterNumberChecker
                 if (!_isVoidByIssuedNumber.TryGetValue(number, out var isVoid) || isVoid)
                 {
                     throw CreateViolation(
-                        $"{number} was voided, and {(isVoid ? "was void already" : "was never given")}"
+                        $"{number} was voided, but {(isVoid ? "was void already" : "was never issued")}"
                     );
                 }
 
@@ -50,7 +50,7 @@ internal sealed class RegisterNumberChecker
         }
     }
 
-    /// <summary>An archive was written, before its numbers are removed.</summary>
+    /// <summary>Records the contents of an archive before its numbers are removed from the register.</summary>
     public void OnArchiveWritten(IReadOnlyList<IssuedNumberDescription> numbers)
     {
         foreach (var number in numbers)
@@ -60,7 +60,7 @@ internal sealed class RegisterNumberChecker
         }
     }
 
-    /// <summary>Everything is over, and a member has this register.</summary>
+    /// <summary>Checks a member's register at the end of the run.</summary>
     public void CheckFinalState(IReadOnlyList<IssuedNumberDescription> numbers)
     {
         var retained = numbers.ToDictionary(number => number.FormattedNumber, number => number.VoidReason is not null);
@@ -73,14 +73,14 @@ internal sealed class RegisterNumberChecker
             )
             {
                 throw CreateViolation(
-                    $"{number}, {(isVoid ? "void" : "issued")}, is lost: the register {(retained.ContainsKey(number) ? "has it otherwise" : "does not have it, nor an archive")}"
+                    $"{number}, {(isVoid ? "void" : "issued")}, is lost: the register {(retained.ContainsKey(number) ? "has the wrong status" : "and the archives have no matching entry")}"
                 );
             }
         }
 
         if (retained.Keys.Except(_isVoidByIssuedNumber.Keys).FirstOrDefault() is { } unknown)
         {
-            throw CreateViolation($"{unknown} is in the register and was never given");
+            throw CreateViolation($"{unknown} is in the register and was never issued");
         }
     }
 
@@ -98,7 +98,7 @@ internal sealed class RegisterNumberChecker
         )
         {
             throw CreateViolation(
-                $"{issue} got {result.Ids.FirstId}..{result.Ids.LastId} dated {date:O} at position {position}; {last} of {lastDate:O} was the last number of that year before"
+                $"{issue} got {result.Ids.FirstId}..{result.Ids.LastId} dated {date:O} at position {position}, but the year's previous number was {last} dated {lastDate:O}"
             );
         }
 
@@ -107,7 +107,7 @@ internal sealed class RegisterNumberChecker
         {
             if (!_isVoidByIssuedNumber.TryAdd(result.Ids.Template!.Format(id), false))
             {
-                throw CreateViolation($"{result.Ids.Template!.Format(id)} was given twice");
+                throw CreateViolation($"{result.Ids.Template!.Format(id)} was issued twice");
             }
         }
     }

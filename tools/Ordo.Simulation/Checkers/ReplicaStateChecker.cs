@@ -1,13 +1,13 @@
 namespace Ordo.Simulation;
 
 /// <summary>
-/// INVARIANTS 21: replicas that are at the same offset are equal, and hold each message once, however they came there.
+/// Checks that a replica's state is the result of applying each message up to its offset exactly once.
 /// </summary>
 internal sealed class ReplicaStateChecker(TopicOffsetChecker offsets)
 {
     private readonly Dictionary<ulong, List<ulong>> _stateHashesByTopic = [];
 
-    /// <summary>A replica has applied everything up to an offset, or loaded a checkpoint that says so.</summary>
+    /// <summary>Checks a replica that has reached an offset by applying messages or loading a checkpoint.</summary>
     public void CheckStateHash(ulong topicId, long offset, ulong state)
     {
         if (!_stateHashesByTopic.TryGetValue(topicId, out var states))
@@ -24,7 +24,7 @@ internal sealed class ReplicaStateChecker(TopicOffsetChecker offsets)
         {
             throw new InvariantViolationException(
                 nameof(ReplicaStateChecker),
-                $"a replica at offset {offset} of topic {topicId} is another one than its messages make"
+                $"a replica at offset {offset} of topic {topicId} has a state that does not match the messages"
             );
         }
     }

@@ -3,16 +3,16 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// INVARIANTS 20: a message stays until a limit lets it go and, if there are checkpoints, the older of the last two
-/// covers it.
+/// Checks that a message is trimmed only if the older of the last two checkpoints covers it. A topic without
+/// checkpoints may be trimmed only if it has had a retention limit.
 /// </summary>
-/// <remarks>So whoever loads a checkpoint finds all messages behind it.</remarks>
+/// <remarks>A replica that loads a checkpoint therefore finds all messages after it.</remarks>
 internal sealed class RetentionChecker
 {
     private readonly HashSet<ulong> _topicIdsWithRetention = [];
     private readonly Dictionary<ulong, (long Older, long Newer)> _checkpointOffsetsByTopic = [];
 
-    /// <summary>A command on a topic took effect, which then stands like this.</summary>
+    /// <summary>Checks the state of a topic after a command was applied to it.</summary>
     public void OnCommandApplied(CommandExecution execution, TopicDescription topic)
     {
         if (
@@ -37,13 +37,14 @@ internal sealed class RetentionChecker
         {
             throw new InvariantViolationException(
                 nameof(RetentionChecker),
-                $"{topic.Name} has let go messages up to {topic.FirstRetainedOffset - 1} at position {execution.Position}, only those up to {maxTrimmableOffset} may go"
+                $"{topic.Name} trimmed messages up to {topic.FirstRetainedOffset - 1} at position {execution.Position}, but the limit is {maxTrimmableOffset}"
             );
         }
     }
 
     /// <summary>
-    /// A reader was told that the history is gone: so it must be by now, and all behind the checkpoint is there.
+    /// Checks that a rejected cursor is really out of range, and that the reader is directed to the first message after
+    /// the checkpoint.
     /// </summary>
     public static void CheckOffsetOutOfRange(TopicCursor from, TopicPage page, TopicDescription? topic)
     {
@@ -56,7 +57,7 @@ internal sealed class RetentionChecker
         {
             throw new InvariantViolationException(
                 nameof(RetentionChecker),
-                $"a reader at {from} was told that the history is gone, and sent to {page.NextCursor} behind checkpoint {page.CheckpointOffset}; the topic is {topic}"
+                $"a reader at {from} got offset-out-of-range with cursor {page.NextCursor} and checkpoint {page.CheckpointOffset}, but the topic is {topic}"
             );
         }
     }

@@ -19,7 +19,7 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
     /// <summary>The state that is never reloaded. Anyone may read it at any time.</summary>
     public OrdoState NeverReloadedState { get; } = createState();
 
-    /// <summary>The reference state has applied a command with this result, and now has this hash.</summary>
+    /// <summary>Applies a command to both states, and compares the results and hashes with the reference.</summary>
     public void OnCommandApplied(ReadOnlySpan<byte> bytes, CommandExecution execution, StateHash hash)
     {
         ApplyAndCompare(NeverReloadedState, bytes, execution, hash, "that has been read");
@@ -36,7 +36,7 @@ internal sealed class SnapshotEquivalenceChecker(Func<OrdoState> createState, Se
         }
     }
 
-    /// <summary>The reference state has applied a cluster configuration.</summary>
+    /// <summary>Applies a cluster configuration to both states.</summary>
     public void OnClusterConfigurationApplied(ReadOnlySpan<byte> members)
     {
         NeverReloadedState.ApplyClusterConfiguration(members);

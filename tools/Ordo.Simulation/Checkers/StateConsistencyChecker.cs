@@ -4,18 +4,17 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// INVARIANTS 3: states at the same position have the same hash. The measure is a state that applies the delivered
-/// commands one by one and is never saved, loaded or replaced.
+/// Checks that states at the same position have the same hash. The reference is a state that applies every committed
+/// command and is never replaced by a snapshot.
 /// </summary>
 /// <param name="initialPosition">The position at which the cluster starts.</param>
 internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
 {
     private readonly List<StateHash> _referenceHashes = [];
 
-    /// <summary>The measure has reached the next position (its initial one first).</summary>
+    /// <summary>Records the reference hash of the next position, starting with the initial position.</summary>
     public void AddReferenceHash(StateHash hash) => _referenceHashes.Add(hash);
 
-    /// <summary>A member's state shows position and hash.</summary>
     public void CheckHash(MemberId member, ulong position, StateHash hash)
     {
         if (position == 0 && initialPosition > 0)
@@ -28,7 +27,7 @@ internal sealed class StateConsistencyChecker(ulong initialPosition = 0)
         {
             throw new InvariantViolationException(
                 nameof(StateConsistencyChecker),
-                $"M{member} is at position {position}, but only {_referenceHashes.Count - 1} commands were delivered"
+                $"M{member} is at position {position}, but only {_referenceHashes.Count - 1} commands were committed"
             );
         }
 

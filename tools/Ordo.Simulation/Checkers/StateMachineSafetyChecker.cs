@@ -4,20 +4,20 @@ using Ordo.Raft;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// State Machine Safety and Leader Completeness (Raft, figure 3): what one member delivers at an index every member
-/// delivers there, and whoever becomes leader holds all of it.
+/// Checks State Machine Safety and Leader Completeness (Raft paper, figure 3). All members apply the same entry at an
+/// index, and every new leader has all committed entries.
 /// </summary>
 internal sealed class StateMachineSafetyChecker
 {
     private readonly List<(Term Term, ulong ContentHash)> _committedEntries = [];
 
-    /// <summary>The last index that any member has delivered.</summary>
+    /// <summary>The last index that any member has applied.</summary>
     public LogIndex LastCommittedIndex => new(_committedEntries.Count);
 
-    /// <summary>The term of a delivered entry.</summary>
+    /// <summary>Returns the term of a committed entry.</summary>
     public Term TermAt(LogIndex index) => _committedEntries[(int)index.Value - 1].Term;
 
-    /// <summary>A member delivers an entry. True when it is the first to do so.</summary>
+    /// <summary>Checks an applied entry. Returns true if this member is the first to apply it.</summary>
     public bool OnEntryApplied(MemberId member, in RaftEntry entry)
     {
         var contentHash = Hash64.Compute(entry.Command.Span, (ulong)entry.Kind);
@@ -25,7 +25,7 @@ internal sealed class StateMachineSafetyChecker
         {
             throw new InvariantViolationException(
                 nameof(StateMachineSafetyChecker),
-                $"M{member} delivers entry {entry.Index}, and nobody delivered {LastCommittedIndex + 1} before"
+                $"M{member} applied entry {entry.Index}, but no member has applied {LastCommittedIndex + 1}"
             );
         }
 
@@ -39,7 +39,7 @@ internal sealed class StateMachineSafetyChecker
         {
             throw new InvariantViolationException(
                 nameof(StateMachineSafetyChecker),
-                $"M{member} delivers entry {entry.Index} of term {entry.Term}; the one delivered there before was of term {TermAt(entry.Index)}"
+                $"M{member} applied entry {entry.Index} of term {entry.Term}, which differs from the committed entry of term {TermAt(entry.Index)}"
             );
         }
 
@@ -47,20 +47,20 @@ internal sealed class StateMachineSafetyChecker
     }
 
     /// <summary>
-    /// A member becomes leader. Terms are enough to compare: entries of the same index and term are equal
-    /// (<see cref="LogMatchingChecker"/>).
+    /// Checks that a new leader has all committed entries. Comparing terms is enough, because entries with the same
+    /// index and term are equal (see <see cref="LogMatchingChecker"/>).
     /// </summary>
     /// <param name="member">The member.</param>
     /// <param name="term">The term it leads.</param>
     /// <param name="snapshotIndex">The entries up to here are in its snapshot.</param>
-    /// <param name="termAt">The term of an entry of its log; null beyond its end.</param>
+    /// <param name="termAt">Returns the term of an entry in its log, or null past the end.</param>
     public void OnBecameLeader(MemberId member, Term term, LogIndex snapshotIndex, Func<LogIndex, Term?> termAt)
     {
         if (LastCommittedIndex > snapshotIndex && termAt(LastCommittedIndex) != TermAt(LastCommittedIndex))
         {
             throw new InvariantViolationException(
                 nameof(StateMachineSafetyChecker),
-                $"M{member} leads term {term} without entry {LastCommittedIndex} of term {TermAt(LastCommittedIndex)}, which was delivered before"
+                $"M{member} leads term {term} without entry {LastCommittedIndex} of term {TermAt(LastCommittedIndex)}, which is committed"
             );
         }
     }

@@ -3,13 +3,8 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// INVARIANTS 19: the messages of a topic get the offsets 1, 2, 3 … from its creation to its removal, each message
-/// once.
-/// </summary>
-/// <remarks>
-/// No two publications say the same, so that a text that is there twice was applied twice, whatever made that so.
-/// </remarks>
+/// <summary>Checks that the messages of a topic get consecutive offsets from 1, and that each is stored once.</summary>
+/// <remarks>Clients publish unique texts, so a text that appears twice was applied twice.</remarks>
 internal sealed class TopicOffsetChecker
 {
     private readonly Dictionary<string, List<string>> _messagesByTopicName = [];
@@ -22,7 +17,7 @@ internal sealed class TopicOffsetChecker
 
     public static string DecodeMessageText(ReadOnlyMemory<byte> data) => Encoding.ASCII.GetString(data.Span);
 
-    /// <summary>The message that got an offset in one life of a topic; null when none did.</summary>
+    /// <summary>Returns the message at an offset of a topic, or null if there is none.</summary>
     public string? FindMessage(ulong topicId, long offset) =>
         _messagesByTopicId.TryGetValue(topicId, out var messages) && offset >= 1 && offset <= messages.Count
             ? messages[(int)offset - 1]
@@ -34,7 +29,6 @@ internal sealed class TopicOffsetChecker
     /// <summary>The offset that the next message of a topic gets.</summary>
     public long GetNextOffset(string topic) => (_messagesByTopicName.GetValueOrDefault(topic)?.Count ?? 0) + 1;
 
-    /// <summary>A command took effect.</summary>
     public void OnCommandApplied(CommandExecution execution)
     {
         HasSeenTopicCommand |= execution.Envelope.Command is TopicCommand;
@@ -63,7 +57,7 @@ internal sealed class TopicOffsetChecker
         }
     }
 
-    /// <summary>A publication is answered: gives the execution that it must be the answer of.</summary>
+    /// <summary>Checks the response to a publish command, and returns the execution that it matches.</summary>
     public CommandExecution CheckPublishResponse(PublishCommand publish, in CommandResult result)
     {
         var execution = _executionsByMessage.GetValueOrDefault(DecodeMessageText(publish.Messages[0].Data));
@@ -73,7 +67,7 @@ internal sealed class TopicOffsetChecker
             && execution.Result.Offsets.LastOffset == result.Offsets.LastOffset
             ? execution
             : throw CreateViolation(
-                $"a client was told {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} of {publish.TopicName}, which its messages did not get"
+                $"a client received offsets {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} of {publish.TopicName}, which its messages did not get"
             );
     }
 
@@ -125,7 +119,7 @@ internal sealed class TopicOffsetChecker
         )
         {
             throw CreateViolation(
-                $"{publish.TopicName} gave {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} at position {execution.Position}, {messages.Count} was the last offset before"
+                $"{publish.TopicName} assigned {result.Offsets.FirstOffset}..{result.Offsets.LastOffset} at position {execution.Position}, but the previous offset was {messages.Count}"
             );
         }
 

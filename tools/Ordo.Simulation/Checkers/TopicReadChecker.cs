@@ -2,12 +2,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// INVARIANTS 19: all readers, at all members, find the same message at the same offset, none missed and none doubled.
-/// </summary>
+/// <summary>Checks that all readers see the same message at each offset, without gaps or duplicates.</summary>
 internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
 {
-    /// <summary>A reader got messages from a place on, and where to go on.</summary>
+    /// <summary>Checks the messages and the next cursor of a page.</summary>
     public void CheckPage(TopicCursor from, TopicPage page)
     {
         var next = from.NextOffset;
@@ -17,7 +15,7 @@ internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
             if (message.Offset != next || text != offsets.FindMessage(page.TopicId, next))
             {
                 throw CreateViolation(
-                    $"a reader at offset {next} of topic {page.TopicId} got {text} as {message.Offset}, it was {offsets.FindMessage(page.TopicId, next)}"
+                    $"a reader at offset {next} of topic {page.TopicId} got {text} as {message.Offset} instead of {offsets.FindMessage(page.TopicId, next)}"
                 );
             }
 
@@ -31,19 +29,17 @@ internal sealed class TopicReadChecker(TopicOffsetChecker offsets)
         )
         {
             throw CreateViolation(
-                $"a reader at {from} got {page.Messages.Count} messages of topic {page.TopicId} and was sent to {page.NextCursor}"
+                $"a reader at {from} got {page.Messages.Count} messages of topic {page.TopicId} and the next cursor {page.NextCursor}"
             );
         }
     }
 
-    /// <summary>
-    /// A reader that has come so far was told that there is nothing more, when all members had everything.
-    /// </summary>
+    /// <summary>Checks that no message exists at the cursor. Call it only after all members have caught up.</summary>
     public void CheckEndOfTopic(TopicCursor cursor)
     {
         if (offsets.FindMessage(cursor.TopicId, cursor.NextOffset) is { } message)
         {
-            throw CreateViolation($"a reader at {cursor} was told that there is nothing, but there is {message}");
+            throw CreateViolation($"a reader at {cursor} reached the end without receiving {message}");
         }
     }
 

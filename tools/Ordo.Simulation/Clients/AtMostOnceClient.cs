@@ -2,7 +2,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>Asks for ids, and publishes, without a key: it tries once and takes an unknown outcome as it is.</summary>
+/// <summary>Requests IDs and publishes without an idempotency key. It never retries.</summary>
 internal sealed class AtMostOnceClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
     protected override void SendNextRequest()

@@ -7,17 +7,17 @@ namespace Ordo.Simulation;
 /// <summary>How an attempt ended, as its client sees it.</summary>
 internal enum AttemptOutcome
 {
-    /// <summary>There is a result.</summary>
+    /// <summary>The client received a result.</summary>
     Completed,
 
-    /// <summary>It has no effect and never will.</summary>
+    /// <summary>The command had no effect and never will.</summary>
     Unavailable,
 
-    /// <summary>It may take effect, now or later.</summary>
+    /// <summary>The command may have taken effect, or may do so later.</summary>
     Unknown,
 }
 
-/// <summary>One try of a command.</summary>
+/// <summary>One attempt to submit a command.</summary>
 internal sealed class CommandAttempt(
     SimulationWorld world,
     SimulatedHost target,

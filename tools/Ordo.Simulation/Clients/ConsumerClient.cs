@@ -3,7 +3,7 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Follows a topic with limits; it confirms its place under a name, and now and then goes on from there.
+/// Reads a topic with retention as a named consumer. It commits its offset, and sometimes resumes from the stored one.
 /// </summary>
 internal sealed class ConsumerClient(SimulationWorld world, int number, string topic)
     : TopicReaderClient(world, number, topic)
@@ -85,7 +85,8 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
             : b;
 
     /// <summary>
-    /// The place that is kept is one that was confirmed, of this very topic and not of an earlier one of its name.
+    /// Checks that the stored cursor lies between the last acknowledged commit and the last sent commit, and resumes
+    /// from it. Commits for an earlier topic with the same name do not count.
     /// </summary>
     private void CheckAndResumeFromStoredCursor(TopicCursor stored)
     {
@@ -100,7 +101,7 @@ internal sealed class ConsumerClient(SimulationWorld world, int number, string t
         {
             throw new InvariantViolationException(
                 nameof(ConsumerClient),
-                $"{_consumerName} of {TopicName} confirmed {_lastCommitAcknowledgedCursor}, sent {_lastCommitSentCursor} last, and is to go on from {stored}"
+                $"{_consumerName} of {TopicName} committed {_lastCommitAcknowledgedCursor}, sent {_lastCommitSentCursor} last, but its stored cursor is {stored}"
             );
         }
 

@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Numbers documents at the turn of a year, by a clock of its own that is some time off. Some orders fail for good, so
-/// that their numbers are void; now and then the register is archived, or the old year closed for a while.
+/// Numbers documents around New Year, using a skewed clock. It sometimes voids a number, archives the register, or
+/// temporarily closes the old year.
 /// </summary>
 internal sealed class DocumentNumberingClient : SimulatedClient
 {
@@ -87,10 +87,12 @@ internal sealed class DocumentNumberingClient : SimulatedClient
             : LastDayOfYear.AddDays(1);
 
     /// <summary>
-    /// Asks until there is an answer: the same key gets the same numbers, whatever the date is by then.
+    /// Retries until it gets a result. The same key must return the same numbers even if the date changes.
     /// </summary>
-    /// <param name="startPosition">What was answered to anybody when the first attempt began; 0 when an earlier request has got
-    /// the numbers.</param>
+    /// <param name="startPosition">
+    /// The highest acknowledged position when the first attempt began, or 0 if an earlier request already received the
+    /// numbers.
+    /// </param>
     private void IssueNumbersWithRetries(IssueNumbersCommand command, ulong startPosition)
     {
         SendCommand(PickHost(), command, sessionRequestId: null, (_, outcome, result) =>
@@ -126,8 +128,8 @@ internal sealed class DocumentNumberingClient : SimulatedClient
     }
 
     /// <summary>
-    /// Writes down what a member has, and only then has it removed; whatever goes wrong on the way, there will be
-    /// another archive.
+    /// Copies a member's register to an archive, and then removes the archived numbers. It does not retry, because a
+    /// later archive covers the same numbers.
     /// </summary>
     private void ReadAndArchiveNumbers() =>
         new StateReadAttempt(

@@ -3,8 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Asks for ids with a key, and tries again, here or elsewhere, also twice at the same instant, until there is an
-/// answer. Later it asks for old keys again, and now and then wrongly uses one for another request.
+/// Sends commands with an idempotency key and retries them on any member, sometimes concurrently. It also resends
+/// completed requests, and reuses keys for different requests on purpose.
 /// </summary>
 internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
@@ -15,7 +15,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
     {
         public Command Command { get; } = command;
 
-        /// <summary>What was answered to anybody when the first attempt began.</summary>
+        /// <summary>The highest acknowledged position when the first attempt began.</summary>
         public ulong AcknowledgedPositionAtStart { get; } = startPosition;
 
         public int AttemptsInFlight { get; set; }
@@ -117,7 +117,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
         {
             throw new InvariantViolationException(
                 nameof(ExactlyOnceChecker),
-                $"key {key} of {name} was answered {result.Status}"
+                $"key {key} of {name} returned {result.Status}"
             );
         }
 
@@ -156,7 +156,7 @@ internal sealed class IdempotencyKeyClient(SimulationWorld world, int number) : 
             {
                 throw new InvariantViolationException(
                     nameof(ExactlyOnceChecker),
-                    $"the key of {command} was used for another request and answered {result.Status}"
+                    $"the key of {command} was used for another request and returned {result.Status}"
                 );
             }
 

@@ -4,13 +4,10 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// One try of one request at one member, from the moment the client sends it until it knows how it ended. It ends once,
-/// whatever the member says later.
-/// </summary>
+/// <summary>One attempt to send a request to a member. It completes once and ignores any later response.</summary>
 internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost target)
 {
-    /// <summary>What a face gives a request by default, and how much longer its client waits for the face.</summary>
+    /// <summary>How long the client keeps waiting after the request's timeout has passed.</summary>
     private static readonly TimeSpan TimeoutGracePeriod = TimeSpan.FromSeconds(1);
 
     private bool _isCompleted;
@@ -19,38 +16,36 @@ internal abstract class RequestAttempt(SimulationWorld world, SimulatedHost targ
     /// <summary>The number of this attempt within the run.</summary>
     public long AttemptId { get; } = world.NextAttemptId();
 
-    /// <summary>The member that is asked.</summary>
     public SimulatedHost TargetHost { get; } = target;
 
-    /// <summary>What was answered to anybody when this attempt began.</summary>
+    /// <summary>The highest acknowledged position when this attempt began.</summary>
     public ulong AcknowledgedPositionAtStart { get; } =
         world.Checkers.LinearizabilityChecker.HighestAcknowledgedPosition;
 
-    /// <summary>The life of the member that took the request; 0 when none did.</summary>
+    /// <summary>The incarnation of the member that received the request, or 0 if none did.</summary>
     public ulong TargetIncarnation { get; private set; }
 
-    /// <summary>The feature level that the member's program must know to take it.</summary>
+    /// <summary>The feature level that the member must support to accept the request.</summary>
     protected virtual int RequiredFeatureLevel => FeatureLevel.Initial;
 
     protected SimulationWorld World { get; } = world;
 
-    /// <summary>Sends it.</summary>
+    /// <summary>Sends the request.</summary>
     public void Start(TimeSpan timeout)
     {
         World.EventQueue.ScheduleAfter(World.PickClientNetworkDelay(), () => SubmitToMember(timeout));
         World.EventQueue.ScheduleAfter(timeout + TimeoutGracePeriod, () => CompleteOnce(OnTimedOut));
     }
 
-    /// <summary>The member's process ended before it answered.</summary>
+    /// <summary>Completes the attempt when the member's process exits without responding.</summary>
     public void OnConnectionLost() => CompleteAfterNetworkDelay(OnTimedOut);
 
-    /// <summary>What the member is given.</summary>
     protected abstract MemberInput CreateMemberInput(Instant deadline);
 
-    /// <summary>No member runs there: the connection is refused.</summary>
+    /// <summary>Handles a target on which no member with the required feature level is running.</summary>
     protected abstract void OnConnectionRefused();
 
-    /// <summary>No answer came.</summary>
+    /// <summary>Handles a timeout or a lost connection.</summary>
     protected abstract void OnTimedOut();
 
     /// <summary>Ends the attempt when the answer has come back to the client, unless it has ended by then.</summary>

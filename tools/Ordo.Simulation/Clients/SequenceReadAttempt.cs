@@ -21,10 +21,11 @@ internal sealed class SequenceReadAttempt(
         long? last = state.Sequences.TryGet(name, out var info) ? info.LastId : null;
         if (isLocal)
         {
+            // Check at the member, because responses can be reordered on their way to the client.
             World.Checkers.ReadValueChecker.CheckLocalReadIsMonotonic(
-                $"M{TargetHost.MemberId} boot {TargetIncarnation}",
+                $"M{TargetHost.MemberId} incarnation {TargetIncarnation}",
                 position
-            ); // Now: answers may overtake each other on their way.
+            );
         }
 
         CompleteAfterNetworkDelay(() => CheckAndReportResult(position, last));

@@ -1,8 +1,6 @@
 namespace Ordo.Simulation;
 
-/// <summary>
-/// Reads sequences, mostly linearizably, and more often than others at the member on which a fault is.
-/// </summary>
+/// <summary>Reads sequences, mostly linearizably. It prefers the target of the latest fault.</summary>
 internal sealed class SequenceReaderClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
     protected override void SendNextRequest()

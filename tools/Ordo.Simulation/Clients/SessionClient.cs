@@ -3,9 +3,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Opens a session and asks within it, up to three requests at once, each again until it is answered. It creates and
-/// removes sequences of its own too: the session makes also that exactly once. Now and then it closes the session and
-/// opens another.
+/// Sends up to three concurrent requests in a client session, and retries each until it gets a result. It also creates
+/// and removes its own sequences, which the session must deduplicate too. It sometimes replaces its session.
 /// </summary>
 internal sealed class SessionClient(SimulationWorld world, int number) : SimulatedClient(world, number)
 {
@@ -73,7 +72,7 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
     private void CloseSession() =>
         SendCommand(PickHost(), new CloseSessionCommand(_sessionId), sessionRequestId: null, (_, _, _) =>
         {
-            _sessionId = 0; // Closed or not, it is not used any more.
+            _sessionId = 0; // The session is abandoned even if the command failed.
             ScheduleNextRequest();
         });
 
@@ -143,14 +142,14 @@ internal sealed class SessionClient(SimulationWorld world, int number) : Simulat
         {
             throw new InvariantViolationException(
                 nameof(ExactlyOnceChecker),
-                $"request {requestId.RequestNumber} of session {requestId.SessionId} was answered {result.Status}"
+                $"request {requestId.RequestNumber} of session {requestId.SessionId} returned {result.Status}"
             );
         }
 
         request.HasReceivedResult = true;
         if (result.ExceedsMessageQuota)
         {
-            return; // It did nothing, and is not kept.
+            return; // The command had no effect, and its result is not stored.
         }
 
         var execution = World.Checkers.ExactlyOnceChecker.CheckResponse(requestId, result);

@@ -5,15 +5,15 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// One client: it asks, waits for the end, thinks, and asks again, until the run closes. It prefers one member and goes
-/// to others now and then.
+/// A client that sends a request, waits for the outcome and pauses, until the run ends. It prefers one member but also
+/// uses the others.
 /// </summary>
 internal abstract class SimulatedClient
 {
-    /// <summary>A topic with limits.</summary>
+    /// <summary>A topic with retention limits.</summary>
     public const string RetentionTopicName = "news";
 
-    /// <summary>A topic that replicas are made of: each of its messages counts.</summary>
+    /// <summary>The topic from which replicas build their state. They need every message.</summary>
     protected const string CheckpointedTopicName = "ledger";
 
     /// <summary>A topic that is removed and created again.</summary>
@@ -30,7 +30,6 @@ internal abstract class SimulatedClient
         Random = world.CreateNamedRandom($"client {number}");
     }
 
-    /// <summary>Whether the client has ended for good.</summary>
     public bool HasStopped { get; private set; }
 
     protected SimulationWorld World { get; }
@@ -39,20 +38,18 @@ internal abstract class SimulatedClient
 
     protected SeededRandom Random { get; }
 
-    /// <summary>Whether no new request is begun any more.</summary>
+    /// <summary>Whether the client must not start new requests.</summary>
     protected bool IsStopping => World.EventQueue.Now >= World.ClientsStopAt;
 
-    /// <summary>Whether to publish this time. Clients do so only once somebody has used a topic.</summary>
+    /// <summary>Whether to publish this time. Clients publish only after a topic command has been applied.</summary>
     protected bool ShouldPublishThisTime =>
         World.Checkers.TopicOffsetChecker.HasSeenTopicCommand && Random.NextBool(0.3);
 
-    /// <summary>Begins.</summary>
     public void Start() => ScheduleNextRequest();
 
-    /// <summary>Begins the next request.</summary>
     protected abstract void SendNextRequest();
 
-    /// <summary>The request is over: thinks, and asks again.</summary>
+    /// <summary>Schedules the next request after a random pause, unless the client is stopping.</summary>
     protected void ScheduleNextRequest()
     {
         if (IsStopping)
@@ -64,14 +61,13 @@ internal abstract class SimulatedClient
         World.EventQueue.ScheduleAfter(Random.NextInRange(TimeSpan.Zero, World.Profile.MaxThinkTime), SendNextRequest);
     }
 
-    /// <summary>Tries something again after a while.</summary>
     protected void RetryLater(Action action) =>
         World.EventQueue.ScheduleAfter(
             Random.NextInRange(TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(150)),
             action
         );
 
-    /// <summary>A member to ask: often the own one, sometimes the one on which a fault is, else any.</summary>
+    /// <summary>Picks the client's preferred member, the target of the latest fault, or a random member.</summary>
     protected SimulatedHost PickHost()
     {
         var hosts = World.Hosts;
@@ -83,7 +79,7 @@ internal abstract class SimulatedClient
         };
     }
 
-    /// <summary>A sequence that is never removed: one for all clients, or this client's own.</summary>
+    /// <summary>Picks a shared sequence or the client's own. Neither is ever removed.</summary>
     protected string PickSequenceName() =>
         Random.Next(3) switch
         {
@@ -93,7 +89,7 @@ internal abstract class SimulatedClient
 
     protected int PickIdCount() => Random.NextBool(0.6) ? 1 : (int)Random.NextInRange(2, 5);
 
-    /// <summary>Messages that nobody else publishes, for a topic that is never removed unless one is given.</summary>
+    /// <summary>Generates unique messages. By default, they go to a topic that is never removed.</summary>
     protected PublishCommand GeneratePublishCommand(string? topic = null, string? key = null) =>
         new(
             topic ?? (Random.NextBool(0.5) ? RetentionTopicName : CheckpointedTopicName),

@@ -4,9 +4,9 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>One read of what a member has, mostly without asking others.</summary>
-/// <param name="read">Looks, and gives what the client does once the answer has come back to it.</param>
-/// <param name="onFailed">There is no answer: the member has ended, or is silent.</param>
+/// <summary>One read of a member's state. It is a local read by default.</summary>
+/// <param name="read">Reads the state, and returns the action to run when the response reaches the client.</param>
+/// <param name="onFailed">Runs if the read fails or times out.</param>
 internal sealed class StateReadAttempt(
     SimulationWorld world,
     SimulatedHost target,

@@ -2,7 +2,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>Reads a topic from its begin on, at one member until that ends, then at another.</summary>
+/// <summary>Reads a topic from the beginning, and switches to another member when a read fails.</summary>
 internal abstract class TopicReaderClient(SimulationWorld world, int number, string topic)
     : SimulatedClient(world, number)
 {
@@ -10,7 +10,6 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
 
     protected string TopicName { get; } = topic;
 
-    /// <summary>What it reads next.</summary>
     protected TopicCursor NextReadCursor { get; set; } = new(0, 1);
 
     protected override void SendNextRequest()
@@ -23,7 +22,7 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
         });
     }
 
-    /// <summary>Reads at the member that it follows.</summary>
+    /// <summary>Reads from the current member.</summary>
     protected void ReadTopics(Func<ITopicsView, Action> read, bool isLocal = true) =>
         new StateReadAttempt(
             World,
@@ -33,14 +32,13 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
             isLocal
         ).Start(PickRequestTimeout());
 
-    /// <summary>Messages came.</summary>
     protected abstract void HandleMessages(TopicPage page);
 
     /// <summary>The log position at which a topic was created, or 0.</summary>
     protected ulong GetTopicCreationPosition(ulong topicId) =>
         World.Checkers.TopicOffsetChecker.GetTopicCreationPosition(topicId);
 
-    /// <summary>Messages were let go before they were read.</summary>
+    /// <summary>Handles a cursor whose messages were trimmed before they were read.</summary>
     protected virtual void HandleOffsetOutOfRange(TopicPage page)
     {
         NextReadCursor = page.NextCursor;
@@ -74,7 +72,8 @@ internal abstract class TopicReaderClient(SimulationWorld world, int number, str
         }
         else if (page is not null || Random.NextBool(0.05))
         {
-            SwitchHostAndContinue(); // The topic is not there yet, or still an earlier one of its name: the member is behind.
+            // A lagging member may not have the topic yet, or may have an earlier topic with the same name.
+            SwitchHostAndContinue();
         }
         else
         {

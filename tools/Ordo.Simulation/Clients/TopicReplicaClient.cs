@@ -5,8 +5,8 @@ using Ordo.StateMachine;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// A small object that the messages of a topic make. At times it saves a checkpoint, or is lost and begins from the
-/// newest one.
+/// A replica whose state is a hash of a topic's messages. It sometimes saves a checkpoint, or discards its state and
+/// loads the newest checkpoint.
 /// </summary>
 /// <remarks>It cannot apply messages that begin with <c>!</c>, and has them skipped.</remarks>
 internal sealed class TopicReplicaClient(SimulationWorld world, int number)
@@ -16,7 +16,6 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
 
     private ulong _stateHash;
 
-    /// <summary>What a message makes of the object.</summary>
     public static ulong ApplyMessageToStateHash(ulong state, string message) =>
         message[0] == '!' ? state : Hash64.Compute(Encoding.ASCII.GetBytes(message), state);
 
@@ -55,7 +54,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
 
     protected override void HandleOffsetOutOfRange(TopicPage page) => FetchAndRestoreCheckpoint();
 
-    /// <summary>Brings its parts one by one; whatever goes wrong, there will be another checkpoint.</summary>
+    /// <summary>Uploads the parts of a checkpoint and seals it. A failed upload is abandoned.</summary>
     private void SaveCheckpoint(ulong uploadId, int part)
     {
         if (part < CheckpointPartCount)
@@ -67,8 +66,7 @@ internal sealed class TopicReplicaClient(SimulationWorld world, int number)
             return;
         }
 
-        // Only from the first checkpoint on may the topic have limits: before, they would let go what no replica has
-        // seen.
+        // Set retention only once a checkpoint exists. Otherwise it could trim messages that replicas still need.
         SendCommandWithoutRetry(
             new SealCheckpointCommand(
                 TopicName,

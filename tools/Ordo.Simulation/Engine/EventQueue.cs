@@ -3,34 +3,32 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Simulated time: what is to happen, in the order of its instant and, at the same instant, of its arrival. Nothing
-/// else makes time pass.
+/// Runs events in order of their due time, and then in scheduling order. Only this queue advances simulated time.
 /// </summary>
 public sealed class EventQueue
 {
     private readonly PriorityQueue<Action, EventPriority> _pendingEvents = new();
     private long _nextSequenceNumber;
 
-    /// <summary>The instant of the event that runs now, from 0.</summary>
+    /// <summary>The current simulated time, which starts at 0.</summary>
     public Instant Now { get; private set; }
 
     /// <summary>
-    /// How many events have run: a second name for a place in a run, exact where several share an instant.
+    /// The number of events that have run. It identifies a point in a run even if events share a time.
     /// </summary>
     public long ExecutedEventCount { get; private set; }
 
-    /// <summary>Lets something happen at an instant; at once when that has passed.</summary>
+    /// <summary>Schedules an action. A time in the past is treated as the current time.</summary>
     public void ScheduleAt(Instant dueAt, Action action) =>
         _pendingEvents.Enqueue(
             action,
             new EventPriority(Math.Max(dueAt.Microseconds, Now.Microseconds), _nextSequenceNumber++)
         );
 
-    /// <summary>Lets something happen after a span.</summary>
     public void ScheduleAfter(TimeSpan delay, Action action) => ScheduleAt(Now + delay, action);
 
     /// <summary>
-    /// Runs the next event that is due before an instant; false when there is none, and then it is that instant.
+    /// Runs the next event that is due before a time. If there is none, advances to that time and returns false.
     /// </summary>
     public bool RunNext(Instant before)
     {

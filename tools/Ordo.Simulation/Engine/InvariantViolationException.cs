@@ -1,16 +1,16 @@
 namespace Ordo.Simulation;
 
-/// <summary>A promise is broken: what a run ends with, and why the simulator exists.</summary>
+/// <summary>Reports a violated invariant, which ends the run.</summary>
 public sealed class InvariantViolationException(string checker, string description, Exception? innerException = null)
     : Exception($"{checker}: {description}", innerException)
 {
-    /// <summary>The checker that saw it.</summary>
+    /// <summary>The name of the checker that detected the violation.</summary>
     public string CheckerName { get; } = checker;
 
     /// <summary>The message without the name of the checker.</summary>
     public string Description { get; } = description;
 
-    /// <summary>What was broken while something happened; null when nothing was.</summary>
+    /// <summary>Runs an action, and returns the violation that it caused or null.</summary>
     public static InvariantViolationException? RunAndCaptureViolation(Action action)
     {
         try
@@ -18,7 +18,7 @@ public sealed class InvariantViolationException(string checker, string descripti
             action();
             return null;
         }
-#pragma warning disable CA1031 // Whatever a member throws that nobody expects is a finding, too.
+#pragma warning disable CA1031 // Any unexpected exception is reported as a violation.
         catch (Exception exception)
 #pragma warning restore CA1031
         {

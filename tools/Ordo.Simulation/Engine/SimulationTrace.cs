@@ -3,15 +3,15 @@ using System.Runtime.CompilerServices;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The story of a run, one line per thing that happened. It is written when a failing seed is replayed; otherwise it
-/// costs one comparison per line.
+/// Logs the events of a run, one per line. It is enabled when a seed is replayed, and otherwise costs one comparison
+/// per line.
 /// </summary>
 public sealed class SimulationTrace(TextWriter? sink, EventQueue events)
 {
     /// <summary>Whether lines are written at all.</summary>
     public bool IsEnabled => sink is not null;
 
-    /// <summary>Writes a line; its text is put together only when the trace is on.</summary>
+    /// <summary>Writes a line. The text is formatted only if tracing is enabled.</summary>
     public void WriteLine([InterpolatedStringHandlerArgument("")] ref TraceInterpolatedStringHandler text)
     {
         if (sink is not null)
@@ -21,7 +21,7 @@ public sealed class SimulationTrace(TextWriter? sink, EventQueue events)
     }
 }
 
-/// <summary>Text that is put together only when there is a trace to write it to.</summary>
+/// <summary>Formats an interpolated string only if tracing is enabled.</summary>
 [InterpolatedStringHandler]
 public ref struct TraceInterpolatedStringHandler
 {

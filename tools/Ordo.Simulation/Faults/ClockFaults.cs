@@ -2,10 +2,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Simulation;
 
-/// <summary>Members without time, and clocks that are wrong.</summary>
+/// <summary>Faults that pause processes or skew clocks.</summary>
 internal static class ClockFaults
 {
-    /// <summary>As wrong as a clock can be that somebody took for right: ten years.</summary>
+    /// <summary>The largest wall clock error, which is ten years.</summary>
     private const long MaxWallClockOffsetMs = 10 * 365 * 24 * 3_600_000L;
 
     public static IReadOnlyList<FaultKind> Kinds { get; } =
@@ -29,7 +29,9 @@ internal static class ClockFaults
         return process.Resume;
     }
 
-    /// <summary>One monotonic clock runs up to a fifth fast or slow, far more than any real one.</summary>
+    /// <summary>
+    /// Makes one monotonic clock run up to 20% fast or slow, which is far more than real clocks drift.
+    /// </summary>
     private static Action? InjectClockDrift(FaultContext context)
     {
         if (context.LeaderOrRandomHost is not { } host)
@@ -44,8 +46,8 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// The wall clocks of a minority are set to anything, by minutes or by years; some of their members start with
-    /// them.
+    /// Moves a wall clock by minutes or years, and sometimes restarts its member. In a cluster of several members, only
+    /// a fixed minority is affected.
     /// </summary>
     private static Action? InjectWallClockJump(FaultContext context)
     {
@@ -75,8 +77,7 @@ internal static class ClockFaults
     }
 
     /// <summary>
-    /// How wrong a wall clock is. A member alone has no better clock than its own (INVARIANTS 4): that one is off by
-    /// minutes only.
+    /// Picks a wall clock error. A single member must trust its own clock, so its error is at most 20 minutes.
     /// </summary>
     public static long PickWallClockOffset(SeededRandom random, bool isSingleMember)
     {

@@ -4,7 +4,7 @@ using Ordo.Storage;
 
 namespace Ordo.Simulation;
 
-/// <summary>Members that end: killed, without power, politely, or with their directory gone.</summary>
+/// <summary>Faults that kill or stop a member, cut its power, or swap its data directory.</summary>
 internal static class CrashFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
@@ -36,7 +36,6 @@ internal static class CrashFaults
         return FaultContext.NoOpHealAction;
     }
 
-    /// <summary>Kills the member, or takes the power from its host.</summary>
     public static void CrashHost(SimulatedHost host, bool losePower)
     {
         if (losePower)
@@ -61,7 +60,7 @@ internal static class CrashFaults
         return FaultContext.NoOpHealAction;
     }
 
-    /// <summary>A record is written, and the power goes before it is flushed.</summary>
+    /// <summary>Cuts the power after a record is written and before it is flushed.</summary>
     private static Action? LosePowerBeforeFlush(FaultContext context)
     {
         if (context.LeaderOrRandomHost is not { } host)
@@ -87,7 +86,7 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// Members to which a snapshot came end shortly after, when their log still tells another story than the snapshot.
+    /// Crashes members shortly after they install a snapshot, while their log may still conflict with it.
     /// </summary>
     private static Action CrashAfterSnapshotInstall(FaultContext context)
     {
@@ -114,7 +113,7 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// The power goes in the middle of some change of the disk: a new segment, a snapshot, a rename, a recovery.
+    /// Cuts the power during a disk operation, such as creating a segment, saving a snapshot or recovering.
     /// </summary>
     private static Action? LosePowerDuringDiskOperation(FaultContext context)
     {
@@ -154,7 +153,8 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// A voter's directory is replaced by an empty one: it must not take part until its own is back (INVARIANTS 9).
+    /// Replaces a voter's directory with an empty one. The member must not participate until its own directory is
+    /// restored.
     /// </summary>
     private static Action? MountEmptyDirectory(FaultContext context)
     {
@@ -193,9 +193,8 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// A member's directory is copied, while it runs or between two starts, and some time later the copy takes the
-    /// place of the directory: where every other member can remember what came since, it must not take part (INVARIANTS
-    /// 9).
+    /// Copies a member's directory, and later replaces the directory with the copy. The swap happens only if every peer
+    /// has seen a newer record, so the rollback must be detected and the member must not participate.
     /// </summary>
     private static Action? RollBackDirectory(FaultContext context)
     {
@@ -240,12 +239,13 @@ internal static class CrashFaults
     }
 
     /// <summary>
-    /// How far a copy of the directory goes that is made now: one record may be under way, and one may seal it.
+    /// Returns the newest record that a copy made now can contain. It allows for one write in progress and one tail
+    /// marker.
     /// </summary>
     public static IncarnationRecord GetDiskCopyRecordUpperBound(MemberProcess process) =>
         new(process.Member!.Incarnation, process.Member.FlushedRecordNumber + 2);
 
-    /// <summary>Whether everybody else has the own directory, and remembers what came after such a copy.</summary>
+    /// <summary>Returns whether no directory is swapped and every peer has seen a record that the copy lacks.</summary>
     public static bool IsRollbackDetectable(SimulationWorld world, SimulatedHost host, IncarnationRecord newest) =>
         world.Hosts.All(other =>
             !other.HasSwappedDataDirectory && (other == host || PeerHasSeenNewerLogRecord(other, host.MemberId, newest))

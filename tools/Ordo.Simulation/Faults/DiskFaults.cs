@@ -37,7 +37,7 @@ internal static class DiskFaults
         return () => host.DiskLatencyFactor = 1;
     }
 
-    /// <summary>A disk takes no orders: longer than an election most often.</summary>
+    /// <summary>Makes a disk stop responding, usually for longer than an election timeout.</summary>
     private static Action? InjectDiskHang(FaultContext context)
     {
         if (context.LeaderOrRandomHost is not { IsDiskHung: false } host)
@@ -51,7 +51,7 @@ internal static class DiskFaults
         return () => host.IsDiskHung = false;
     }
 
-    /// <summary>The next leader's disk hangs before the first entry of its term is flushed.</summary>
+    /// <summary>Hangs the next leader's disk before the first entry of its term is flushed.</summary>
     private static Action HangDiskOfNextLeader(FaultContext context)
     {
         var observer = context.World.Observer;
@@ -76,7 +76,9 @@ internal static class DiskFaults
         };
     }
 
-    /// <summary>The member stops when it comes to it (INVARIANTS 7), and starts again.</summary>
+    /// <summary>
+    /// Makes a later write or flush fail. The member must stop instead of retrying, and is then restarted.
+    /// </summary>
     private static Action? InjectIOError(FaultContext context, Action<SimulatedHost> inject)
     {
         if (context.LeaderOrRandomHost is not { LosesPowerOnDiskError: false, IsDiskErrorInjected: false } host)

@@ -3,16 +3,16 @@ using Ordo.Raft;
 
 namespace Ordo.Simulation;
 
-/// <summary>Crashes at the moments on which the safety of elections rests.</summary>
+/// <summary>Faults that crash members at the moments that are critical for election safety.</summary>
 internal static class ElectionFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
     [new("crash after a vote", CrashVoterAfterVote), new("new leaders crash", CrashNewLeaders)];
 
     /// <summary>
-    /// Two members do not hear each other and there is an election. Whoever votes crashes and is back within the same
-    /// election, and whom it voted for is cut off: the other candidate comes with the same term to a voter that must
-    /// remember its vote.
+    /// Partitions two members from each other and forces an election. Each voter crashes and restarts right after
+    /// voting, and its candidate is isolated. The other candidate then requests a vote in the same term, which tests
+    /// that the first vote was persisted.
     /// </summary>
     private static Action? CrashVoterAfterVote(FaultContext context)
     {
@@ -36,7 +36,7 @@ internal static class ElectionFaults
             {
                 if (hasEnded)
                 {
-                    return; // What is cut now nobody would heal.
+                    return; // The fault has ended, so a link that is cut now would never be healed.
                 }
 
                 List<NetworkLink> links = [.. network.GetLinksFrom(candidate), .. network.GetLinksTo(candidate)];
@@ -67,8 +67,8 @@ internal static class ElectionFaults
     }
 
     /// <summary>
-    /// Each new leader ends shortly after its election: soon, or silenced before its first entries go out, or just when
-    /// it delivers for the first time. In a row these are the schedules of the Raft paper's figure 8.
+    /// Crashes each new leader after a short delay, before its first entries reach a follower, or when it first applies
+    /// an entry. A series of these crashes produces the scenario in figure 8 of the Raft paper.
     /// </summary>
     private static Action CrashNewLeaders(FaultContext context)
     {

@@ -2,14 +2,14 @@ using Ordo.Primitives;
 
 namespace Ordo.Simulation;
 
-/// <summary>Brings the faults of a seed on and ends them, and knows which are on.</summary>
+/// <summary>Injects, tracks and heals the faults of a run.</summary>
 internal sealed class FaultScheduler(SimulationWorld world)
 {
     private const int MaxInjectionAttempts = 20;
     private const int MinFaultsPerRun = 12;
     private const int MinFaultKindsPerRun = 5;
 
-    /// <summary>Kinds that come about in every cluster, for a seed in which too little happens by itself.</summary>
+    /// <summary>Fault kinds that apply to any cluster. They are added when a run has had too few faults.</summary>
     private static readonly string[] FallbackFaultKindNames =
     [
         "leader killed",
@@ -33,15 +33,12 @@ internal sealed class FaultScheduler(SimulationWorld world)
     /// <summary>How often each kind happened.</summary>
     public IReadOnlyDictionary<string, long> CountsByKind => _countsByKind;
 
-    /// <summary>The member on which the newest fault is; clients prefer it.</summary>
+    /// <summary>The target of the latest fault. Clients prefer this member.</summary>
     public MemberId? LatestFaultTargetId { get; private set; }
 
-    /// <summary>Whether no new fault comes any more.</summary>
     public bool HasFaultPhaseEnded => world.EventQueue.Now >= _faultPhaseEndsAt;
 
-    /// <summary>
-    /// Plans the faults from one instant to another: at least a dozen, a crash of the leader among them.
-    /// </summary>
+    /// <summary>Schedules at least a dozen faults in a time range, including a leader crash.</summary>
     public void ScheduleFaults(Instant from, Instant until)
     {
         _faultPhaseEndsAt = until;
@@ -81,19 +78,20 @@ internal sealed class FaultScheduler(SimulationWorld world)
         );
     }
 
-    /// <summary>Whether a pause, a cut or a drift is on a member that led when it began.</summary>
+    /// <summary>
+    /// Returns whether a member is affected by a pause, partition or clock drift that began while it was the leader.
+    /// </summary>
     public bool IsFaultyLeader(MemberId member) =>
         _leaderFaultIntervals.TryGetValue(member, out var interval)
         && world.EventQueue.Now >= interval.From
         && world.EventQueue.Now < interval.To;
 
-    /// <summary>Whether such a fault ended a short while ago.</summary>
+    /// <summary>Returns whether <see cref="IsFaultyLeader"/> was true for a member until recently.</summary>
     public bool WasRecentlyFaultyLeader(MemberId member) =>
         _leaderFaultIntervals.TryGetValue(member, out var interval)
         && world.EventQueue.Now >= interval.To
         && world.EventQueue.Now < interval.To + RecentLeaderFaultWindow;
 
-    /// <summary>A fault is on a member.</summary>
     public void SetFaultTarget(MemberId member, bool isLeader)
     {
         LatestFaultTargetId = member;
@@ -103,14 +101,13 @@ internal sealed class FaultScheduler(SimulationWorld world)
         }
     }
 
-    /// <summary>A fault of a kind has happened.</summary>
     public void RecordFaultOccurred(FaultKind kind)
     {
         _countsByKind[kind.Name] = _countsByKind.GetValueOrDefault(kind.Name) + 1;
         world.Trace.WriteLine($"FAULT {kind.Name}");
     }
 
-    /// <summary>Ends all faults that are on, and makes everything as it should be.</summary>
+    /// <summary>Heals all active faults and starts all members.</summary>
     public void HealAll()
     {
         foreach (var heal in _healActions.ToArray())
@@ -140,7 +137,8 @@ internal sealed class FaultScheduler(SimulationWorld world)
     }
 
     /// <summary>
-    /// Tries a kind for a while, and another one when it does not come to it: some need more members than there are.
+    /// Injects a random fault. If it still does not apply after several attempts, for example because the cluster is
+    /// too small, another kind is picked.
     /// </summary>
     private void InjectRandomFault() =>
         InjectWithRetries(world.Profile.FaultTheme.PickFaultKind(_random), MaxInjectionAttempts);

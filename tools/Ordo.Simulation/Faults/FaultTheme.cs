@@ -3,7 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// What the faults of a seed are mostly about, so that rare schedules come in few seeds. Most mix in all other kinds.
+/// A set of fault kinds that a run favors, so that rare schedules appear within few seeds. Most themes also include the
+/// other kinds.
 /// </summary>
 internal sealed record FaultTheme(string Name, params IReadOnlyList<string> FaultKindNames)
 {
@@ -75,36 +76,31 @@ internal sealed record FaultTheme(string Name, params IReadOnlyList<string> Faul
     ];
 
     /// <summary>
-    /// Whether entries travel one by one, and pre-vote is often off, so that candidates of one term meet.
+    /// Whether entries are sent one at a time and pre-vote is often off, so that candidates compete in a term.
     /// </summary>
     public bool StressesElections { get; init; }
 
     /// <summary>
-    /// Whether snapshots come so often that whoever is away for a second needs one, also a leader that was cut off and,
-    /// often without a quorum check, goes on to fill its log.
+    /// Whether snapshots are so frequent that a member needs one after a second of downtime. CheckQuorum is often off
+    /// too, so an isolated leader keeps appending to its log.
     /// </summary>
     public bool StressesSnapshots { get; init; }
 
-    /// <summary>Whether other kinds come, too.</summary>
     public bool IncludesOtherFaultKinds { get; init; } = true;
 
-    /// <summary>The shortest election time-out, if the theme wants one.</summary>
+    /// <summary>The minimum election timeout, or null for a random one.</summary>
     public TimeSpan? ElectionTimeoutOverride { get; init; }
 
-    /// <summary>How many members, if the theme wants a number.</summary>
+    /// <summary>The number of members, or null for a random number.</summary>
     public int? RequiredMemberCount => FaultKindNames.Count == 0 ? null : 3;
 
-    /// <summary>The names of all themes.</summary>
     public static IEnumerable<string> AllThemeNames => AllThemes.Select(theme => theme.Name);
 
-    /// <summary>The theme of a name.</summary>
     public static FaultTheme FromName(string name) => AllThemes.Single(theme => theme.Name == name);
 
-    /// <summary>Draws the theme of a seed.</summary>
     public static FaultTheme PickRandom(SeededRandom random) =>
         AllThemes[random.NextBool(0.3) ? 0 : random.Next(AllThemes.Length)];
 
-    /// <summary>Draws the kind of one fault.</summary>
     public FaultKind PickFaultKind(SeededRandom random) =>
         FaultKindNames.Count > 0 && (!IncludesOtherFaultKinds || random.NextBool(0.7))
             ? FaultKind.FromName(FaultKindNames[random.Next(FaultKindNames.Count)])

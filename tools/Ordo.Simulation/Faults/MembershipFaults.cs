@@ -6,10 +6,10 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// Members that lose their disks for good or are taken out, and an operator who brings them back; and disks that lose a
-/// byte, where nobody does.
+/// Faults that replace a disk or remove a member, after which a simulated operator adds the member again. Also includes
+/// bit rot, which the cluster must repair without an operator.
 /// </summary>
-/// <remarks>They are planned apart from the other faults, so that seeds without them stay what they were.</remarks>
+/// <remarks>These faults use their own random stream, so they do not affect seeds that run without them.</remarks>
 internal sealed class MembershipFaults(SimulationWorld world)
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
@@ -25,7 +25,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
     private readonly SeededRandom _random = world.CreateNamedRandom("member faults");
 
-    /// <summary>How many members are not yet what they are to be.</summary>
+    /// <summary>The number of members that have not yet recovered from one of these faults.</summary>
     public int ActiveFaultCount { get; private set; }
 
     public void ScheduleFaults(Instant from, Instant until)
@@ -46,7 +46,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
     private static Action? InjectIfNoMemberIsDown(FaultContext context, Action<FaultContext, SimulatedHost> inject)
     {
-        // Whoever has lost a disk needs the others: a second one lost at once may be one too many.
+        // A member that has lost its disk recovers from its peers. Losing a second disk could lose the quorum.
         var hosts = context.World.Hosts;
         if (
             hosts.Count < 3
@@ -75,7 +75,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// The cluster goes on with another directory, and then the old one is there again: it must take no part.
+    /// Replaces a member and then starts it with its old disk. It must not participate with that disk.
     /// </summary>
     private static void ReplaceThenRemountOldDisk(FaultContext context, SimulatedHost host)
     {
@@ -103,7 +103,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// Whether the others let nobody in any more who comes with that directory: a moment after the change is in force.
+    /// Returns whether all peers reject the directory, which they do shortly after the change is applied.
     /// </summary>
     private static bool IsRemovedFromAllPeers(FaultContext context, SimulatedHost host, Guid directoryId) =>
         context.World.Hosts.All(other =>
@@ -133,16 +133,14 @@ internal sealed class MembershipFaults(SimulationWorld world)
         host.StartProcessAfter(context.PickDuration(5, 500));
     }
 
-    /// <summary>
-    /// A disk gives back something else than was written, and nobody but the member is there to put that right.
-    /// </summary>
+    /// <summary>Corrupts one byte on a disk, and waits until the member has recovered without an operator.</summary>
     private static void InjectBitRot(FaultContext context, SimulatedHost host)
     {
         var (disk, (file, offset)) = (host.Disk, PickByteToCorrupt(context, host.Disk));
         disk.FlipBits(file, offset, (byte)context.Random.NextInRange(1, 255));
         host.IsDiskCorrupt = true;
         var corruptByte = disk.ReadAllBytes(file)[offset];
-        context.World.Trace.WriteLine($"M{host.MemberId} has lost a byte of {file} at {offset}");
+        context.World.Trace.WriteLine($"M{host.MemberId} has a corrupt byte in {file} at {offset}");
         RequestChangeUntilDone(
             context,
             () =>
@@ -165,8 +163,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
     }
 
     /// <summary>
-    /// Any byte of the newest snapshot, of a segment's head, or of a record that can be told from a torn one: two
-    /// others are behind it.
+    /// Picks a byte of the newest snapshot, a segment header or a log record. The last two records are excluded,
+    /// because corruption there can look like a torn write.
     /// </summary>
     private static (string File, long Offset) PickByteToCorrupt(FaultContext context, MemoryDisk disk)
     {
@@ -187,7 +185,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
         return (record.FileName, record.Offset + context.Random.Next(32 + record.Payload.Length));
     }
 
-    /// <summary>Until the member votes with the directory that it has.</summary>
+    /// <summary>Requests membership changes until the member is a voter with its current directory.</summary>
     private static void RejoinAsVoter(FaultContext context, SimulatedHost host)
     {
         var asLearner = context.Random.NextBool(0.3);
@@ -221,12 +219,8 @@ internal sealed class MembershipFaults(SimulationWorld world)
 
     private static Member? FindLeader(FaultContext context) => context.LeaderHost?.ProcessWithStartedMember?.Member;
 
-    /// <summary>
-    /// An operator asks the leader for a change, and again until it has come about, whatever happens meanwhile.
-    /// </summary>
-    /// <param name="getNextStep">
-    /// What to ask for, and whether it is done; null when nobody can say, or all there is to do is to wait.
-    /// </param>
+    /// <summary>Sends membership changes to the leader, as an operator would, until the goal is reached.</summary>
+    /// <param name="getNextStep">Returns the next change and whether the goal is reached, or null to wait.</param>
     private static void RequestChangeUntilDone(
         FaultContext context,
         Func<(MembershipChange? Change, bool IsDone)?> getNextStep,
@@ -253,7 +247,7 @@ internal sealed class MembershipFaults(SimulationWorld world)
     private sealed class TraceLoggingCallback(SimulationWorld world, MembershipChange change) : ICommandCallback
     {
         public void OnCompleted(in CommandResult result, ulong position) =>
-            world.Trace.WriteLine($"OPERATOR {change} is in force");
+            world.Trace.WriteLine($"OPERATOR {change} was applied");
 
         public void OnFailed(in Failure failure) => world.Trace.WriteLine($"OPERATOR {change}: {failure.Reason}");
     }

@@ -1,6 +1,6 @@
 namespace Ordo.Simulation;
 
-/// <summary>Messages that do not get through, or late, twice, and in another order.</summary>
+/// <summary>Faults that drop, delay, duplicate or reorder messages.</summary>
 internal static class NetworkFaults
 {
     public static IReadOnlyList<FaultKind> Kinds { get; } =
@@ -14,7 +14,7 @@ internal static class NetworkFaults
         new("bad network", DegradeNetwork),
     ];
 
-    /// <summary>The members are split into two groups by chance.</summary>
+    /// <summary>Splits the members into two random groups.</summary>
     private static Action? InjectRandomPartition(FaultContext context)
     {
         var hosts = context.World.Hosts;
@@ -35,8 +35,8 @@ internal static class NetworkFaults
     }
 
     /// <summary>
-    /// The leader cannot be heard, or cannot hear, or both; sometimes its connections are closed as well, so that the
-    /// others notice at once.
+    /// Cuts the leader's outbound links, inbound links or both. Sometimes it also resets the connections, so that the
+    /// peers notice immediately.
     /// </summary>
     private static Action? IsolateLeader(FaultContext context, bool outbound, bool inbound)
     {

@@ -3,41 +3,39 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>A fault that somebody injects, or ends, and when.</summary>
-/// <param name="Spec">In the words of <see cref="ManualFaults"/>, such as <c>kill-2</c>.</param>
+/// <summary>A fault or repair that the user injects at a given time.</summary>
+/// <param name="Spec">The fault in the syntax of <see cref="ManualFaults"/>, such as <c>kill-2</c>.</param>
 internal readonly record struct ManualFault(Instant Time, string Spec);
 
 /// <summary>
-/// A world that somebody watches, and whose faults are injected by hand. The seed, the number of members and the list
-/// of these faults say everything that happens in it: any moment can be seen again.
+/// A simulation in which the user injects the faults. The seed, the number of members and the list of faults determine
+/// the whole run, so any moment can be reproduced.
 /// </summary>
 internal sealed class LabExperiment
 {
-    /// <summary>One alone has nobody to agree with, and more do not fit on a page.</summary>
+    /// <summary>The size of the smallest cluster that tolerates a failure.</summary>
     public const int MinMembers = 3;
 
-    /// <summary>See <see cref="MinMembers"/>.</summary>
+    /// <summary>The size of the largest cluster that fits on the page.</summary>
     public const int MaxMembers = 7;
 
     private Queue<(Instant Time, Action InjectFault)> _scheduledFaults = [];
 
-    /// <param name="seed">Says what nobody else decides: delays, who votes first, what clients ask for.</param>
+    /// <param name="seed">Determines all random choices, such as delays, timeouts and client requests.</param>
     /// <param name="memberCount"><see cref="MinMembers"/> to <see cref="MaxMembers"/>.</param>
     /// <param name="faults">See <see cref="ReplaceScheduledFaults"/>.</param>
-    /// <exception cref="FormatException">One of the faults cannot be done in this world.</exception>
+    /// <exception cref="FormatException">The number of members or a fault is invalid.</exception>
     public LabExperiment(ulong seed, int memberCount, params IReadOnlyList<ManualFault> faults)
     {
         if (memberCount is < MinMembers or > MaxMembers)
         {
-            throw new FormatException(
-                $"{memberCount} members are too few or too many: {MinMembers} to {MaxMembers} can be looked at."
-            );
+            throw new FormatException($"Invalid member count {memberCount}. Use {MinMembers} to {MaxMembers} members.");
         }
 
         World = new SimulationWorld(seed, CreateProfile(memberCount));
         foreach (var host in World.Hosts)
         {
-            host.Clock.WallClockOffsetMs = 0; // Clocks are wrong when somebody sets them wrong.
+            host.Clock.WallClockOffsetMs = 0; // Only the user skews clocks in the lab.
         }
 
         ReplaceScheduledFaults(faults);
@@ -47,18 +45,18 @@ internal sealed class LabExperiment
 
     public SimulationWorld World { get; }
 
-    /// <summary>The promise that was broken. From then on nothing happens any more.</summary>
+    /// <summary>The violation that stopped the simulation, or null.</summary>
     public InvariantViolationException? Violation { get; private set; }
 
     /// <summary>Injects a fault now.</summary>
-    /// <exception cref="FormatException">There is none of that name in this world.</exception>
+    /// <exception cref="FormatException">The fault is invalid for this cluster.</exception>
     public void InjectFault(string spec) => RunCapturingViolation(ManualFaults.ParseFaultSpec(World, spec));
 
     /// <summary>
-    /// Says which faults are still to come, in place of what was said before. They happen when their time comes, those
-    /// of one instant in the order of the list; those of the past are left out.
+    /// Replaces the pending faults. Faults with the same time are injected in list order, and faults in the past are
+    /// ignored.
     /// </summary>
-    /// <exception cref="FormatException">One of them cannot be done in this world.</exception>
+    /// <exception cref="FormatException">A fault is invalid for this cluster.</exception>
     public void ReplaceScheduledFaults(IEnumerable<ManualFault> faults) =>
         _scheduledFaults = new(
             faults
@@ -67,7 +65,7 @@ internal sealed class LabExperiment
                 .Select(fault => (fault.Time, ManualFaults.ParseFaultSpec(World, fault.Spec)))
         );
 
-    /// <summary>Lets everything happen that is due before an instant.</summary>
+    /// <summary>Runs all events and faults that are due before a time.</summary>
     public void RunUntil(Instant instant) =>
         RunCapturingViolation(() =>
         {
@@ -84,8 +82,8 @@ internal sealed class LabExperiment
         Violation ??= InvariantViolationException.RunAndCaptureViolation(action);
 
     /// <summary>
-    /// Members in neighbouring cities, so that messages can be seen on their way, with 50 requests a second. Snapshots
-    /// come often.
+    /// Creates a profile with about 50 requests per second, frequent snapshots, and enough latency to make messages
+    /// visible in flight.
     /// </summary>
     private static SimulationProfile CreateProfile(int memberCount) =>
         new()

@@ -4,8 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The faults that can be injected by hand, and what ends them, in the words that stand in the address of a moment:
-/// <c>kill-2</c>, <c>cut-1-3</c>, <c>storm</c>.
+/// The faults and repairs that a user can inject. They are written as in the lab's URL, for example <c>kill-2</c>,
+/// <c>cut-1-3</c> or <c>storm</c>.
 /// </summary>
 internal static class ManualFaults
 {
@@ -59,8 +59,8 @@ internal static class ManualFaults
         },
     };
 
-    /// <summary>What a word stands for in a world.</summary>
-    /// <exception cref="FormatException">There is no such thing, or no such member.</exception>
+    /// <summary>Parses a fault, and returns the action that injects it.</summary>
+    /// <exception cref="FormatException">The fault or the member does not exist.</exception>
     public static Action ParseFaultSpec(SimulationWorld world, string spec)
     {
         var parts = spec.Split('-');
@@ -90,7 +90,7 @@ internal static class ManualFaults
         }
 
         throw new FormatException(
-            $"'{spec}' cannot be done to {world.Hosts.Count} members. There are: {string.Join(", ", HostFaultsByName.Keys.Select(name => $"{name}-1"))}, "
+            $"Invalid fault '{spec}' for {world.Hosts.Count} members. Examples: {string.Join(", ", HostFaultsByName.Keys.Select(name => $"{name}-1"))}, "
                 + $"{string.Join(", ", LinkFaultsByName.Keys.Select(name => $"{name}-1-2"))}, {string.Join(", ", ClusterFaultsByName.Keys)}."
         );
     }
@@ -103,8 +103,8 @@ internal static class ManualFaults
             : null;
 
     /// <summary>
-    /// An hour ahead, and a tenth too fast. The promises hold while a minority of clocks is wrong: one more mends the
-    /// first.
+    /// Sets a clock one hour ahead and makes it run 10% fast. The invariants hold only while a minority of the clocks
+    /// is wrong, so another clock is reset if necessary.
     /// </summary>
     private static void SkewClock(SimulationWorld world, SimulatedHost host)
     {
@@ -122,8 +122,8 @@ internal static class ManualFaults
     }
 
     /// <summary>
-    /// A disk that lied is an older copy of what it should be. The promises hold with one of those, and where all
-    /// others remember what came since: any other time it was in luck.
+    /// Cuts a host's power. A disk that ignored flushes is rolled back to its last real flush, but only if the peers
+    /// can detect that. Otherwise it keeps its data, because the invariants do not cover an undetectable rollback.
     /// </summary>
     private static void LosePower(SimulationWorld world, SimulatedHost host)
     {

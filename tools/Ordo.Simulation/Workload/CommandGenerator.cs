@@ -149,7 +149,7 @@ internal sealed class CommandGenerator
         );
     }
 
-    /// <summary>Notes the result of a request.</summary>
+    /// <summary>Records the session ID if the command opened a session.</summary>
     public void RecordOpenedSession(Command command, in CommandResult result)
     {
         if (command is OpenSessionCommand && result.Status == CommandStatus.Ok)

@@ -5,10 +5,7 @@ using Ordo.StateMachine;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// Looks at the members from outside, after each turn and at each flush, and tells the checkers and the faults what
-/// there is to see.
-/// </summary>
+/// <summary>Inspects the members after each step and flush, and notifies the checkers and the faults.</summary>
 internal sealed class ClusterObserver(SimulationWorld world)
 {
     private readonly InvariantCheckers _checkers = world.Checkers;
@@ -20,65 +17,63 @@ internal sealed class ClusterObserver(SimulationWorld world)
 
         public Membership? Membership { get; set; }
 
-        /// <summary>The member leads and has delivered nothing in its term.</summary>
+        /// <summary>Whether the member is the leader and has applied no entry since its election.</summary>
         public bool IsLeaderAwaitingFirstApply { get; set; }
     }
 
     /// <summary>Raised when a member has become leader.</summary>
     public Action<MemberProcess>? BecameLeader { get; set; }
 
-    /// <summary>Raised when a member has told a candidate that it votes for it.</summary>
+    /// <summary>Raised when a member has granted its vote to a candidate.</summary>
     public Action<MemberProcess, MemberId>? VoteGranted { get; set; }
 
     /// <summary>
-    /// Raised when a leader delivers something for the first time in its term, before it has told anybody.
+    /// Raised when a leader applies its first entry since its election, before the followers learn of the commit.
     /// </summary>
     public Action<MemberProcess>? FirstEntryAppliedAsLeader { get; set; }
 
     /// <summary>Raised when a record is written and not flushed yet.</summary>
     public Action<MemberProcess>? FlushStarting { get; set; }
 
-    /// <summary>Raised when a snapshot of the leader is durable and not yet told to the member.</summary>
+    /// <summary>Raised when a snapshot from the leader is durable, before the member is notified.</summary>
     public Action<MemberProcess>? SnapshotInstalled { get; set; }
 
-    /// <summary>
-    /// Raised when a message is on its way, with the instant at which it arrives; without one when it is lost.
-    /// </summary>
+    /// <summary>Raised when a message is sent, with its arrival time or null if it is lost.</summary>
     public Action<NetworkLink, PeerMessage, Instant?>? PeerMessageSent { get; set; }
 
     /// <summary>Raised when a client knows how its command ended.</summary>
     public Action<CommandAttempt, AttemptOutcome, CommandResult>? CommandAttemptEnded { get; set; }
 
-    /// <summary>A member's directory counts as the cluster's.</summary>
+    /// <summary>Checks that a member does not start with an emptied data directory.</summary>
     public void CheckDirectoryIsNotEmptied(MemberProcess process)
     {
         if (process.Host is { HasSwappedDataDirectory: true, IsDirectoryRolledBack: false })
         {
             throw new InvariantViolationException(
                 "EmptiedDirectory",
-                $"M{process.MemberId} takes part with a directory that was emptied"
+                $"M{process.MemberId} started with an emptied data directory"
             );
         }
     }
 
-    /// <summary>Messages can go from one member to another: neither may have an older copy of its directory.</summary>
+    /// <summary>Checks that neither end of a new connection has a rolled-back data directory.</summary>
     public static void CheckNeitherPeerIsRolledBack(MemberProcess from, MemberProcess to)
     {
         if (from.Host.IsDirectoryRolledBack || to.Host.IsDirectoryRolledBack)
         {
             throw new InvariantViolationException(
                 "RollbackDetection",
-                $"M{from.MemberId} takes part with M{to.MemberId}, and one of them has an older copy of its directory"
+                $"M{from.MemberId} connected to M{to.MemberId}, although one of them has a rolled-back directory"
             );
         }
     }
 
-    /// <summary>A member has read its disk.</summary>
+    /// <summary>Checks the state that a member has recovered from its disk.</summary>
     public void OnMemberRecovered(MemberProcess process, RecoveredState recovered)
     {
         if (process.Host.IsDirectoryRolledBack)
         {
-            return; // It has forgotten things, and says nothing to anybody.
+            return; // The data loss was injected, and the member never connects to a peer.
         }
 
         var raft = recovered.RaftState;
@@ -97,13 +92,10 @@ internal sealed class ClusterObserver(SimulationWorld world)
         );
     }
 
-    /// <summary>A process is gone.</summary>
     public void OnProcessEnded(MemberProcess process) => _observedMembers.Remove(process.MemberId);
 
-    /// <summary>A record is written, its flush runs.</summary>
     public void OnFlushStarting(MemberProcess process) => FlushStarting?.Invoke(process);
 
-    /// <summary>A record is flushed.</summary>
     public void OnLogRecordFlushed(MemberProcess process, PersistBatch batch)
     {
         if (!process.Host.IsDirectoryRolledBack)
@@ -116,14 +108,13 @@ internal sealed class ClusterObserver(SimulationWorld world)
         }
     }
 
-    /// <summary>A snapshot of the leader is durable.</summary>
     public void OnSnapshotInstalled(MemberProcess process, LogIndex index)
     {
         _checkers.DurabilityChecker.OnSnapshotInstalled(process.MemberIdWithGeneration, index);
         SnapshotInstalled?.Invoke(process);
     }
 
-    /// <summary>A member has taken a turn, and nothing of what it wants is done yet.</summary>
+    /// <summary>Checks a member after a step, before its callbacks are invoked.</summary>
     public void OnStepCompleted(
         MemberProcess process,
         Member member,

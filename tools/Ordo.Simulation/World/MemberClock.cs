@@ -3,14 +3,12 @@ using Ordo.Primitives;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The clocks of one host. The monotonic one starts anywhere and runs at its own rate; the wall clock is what somebody
-/// set it to. Neither is the time of the world.
+/// The clocks of one host, which both differ from simulated time. The monotonic clock has an arbitrary start and its
+/// own rate. The wall clock has an offset.
 /// </summary>
 internal sealed class MemberClock(Instant start)
 {
-    /// <summary>
-    /// The first of October 2026 in Unix milliseconds: any day will do, as long as it is always the same.
-    /// </summary>
+    /// <summary>October 1, 2026, in Unix milliseconds. Any fixed date would work.</summary>
     private const long WallClockStartMs = 1_790_812_800_000;
 
     private const long PartsPerMillionScale = 1_000_000;
@@ -23,7 +21,7 @@ internal sealed class MemberClock(Instant start)
     public long WallClockOffsetMs { get; set; }
 
     /// <summary>
-    /// What the monotonic clock shows at an instant of the world that is not before the last change of its rate.
+    /// Converts simulated time to monotonic time. The time must not precede the last change of the drift.
     /// </summary>
     public Instant ToLocalMonotonicTime(Instant worldTime) =>
         new(
@@ -34,7 +32,7 @@ internal sealed class MemberClock(Instant start)
         );
 
     /// <summary>
-    /// The first instant of the world at which the monotonic clock shows an instant, if its rate stays as it is.
+    /// Returns the first simulated time at which the monotonic clock reaches a value at its current rate.
     /// </summary>
     public Instant ToWorldTime(Instant localTime)
     {
@@ -46,11 +44,10 @@ internal sealed class MemberClock(Instant start)
         return new Instant(_baseWorldTime.Microseconds + ((elapsed * PartsPerMillionScale + rate - 1) / rate));
     }
 
-    /// <summary>What the wall clock shows.</summary>
     public long GetWallClockMs(Instant worldTime) =>
         WallClockStartMs + (worldTime.Microseconds / 1000) + WallClockOffsetMs;
 
-    /// <summary>From now on the monotonic clock runs fast (or slow, below 0) by so many parts in a million.</summary>
+    /// <summary>Changes the rate of the monotonic clock from now on. A negative drift makes it run slow.</summary>
     public void SetDrift(Instant now, long partsPerMillion)
     {
         _baseLocalTime = ToLocalMonotonicTime(now);

@@ -64,16 +64,15 @@ internal sealed class MemberProcess
     /// <summary>Whether the member takes no more steps, although the process may still exist.</summary>
     public bool IsMemberStopped { get; private set; }
 
-    /// <summary>Whether this process is gone.</summary>
     public bool HasEnded { get; private set; }
 
-    /// <summary>Whether the process gets no time, while the others do.</summary>
+    /// <summary>Whether the process is suspended while the rest of the simulation continues.</summary>
     public bool IsPaused { get; private set; }
 
     /// <summary>Whether a peer gets an answer from the peer port.</summary>
     public bool CanHandshake => !HasEnded && !IsPaused;
 
-    /// <summary>What the disk of this process says of another member.</summary>
+    /// <summary>Returns the newest record of a peer that this member has stored on its disk.</summary>
     public IncarnationRecord GetFlushedPeerIncarnationRecord(MemberId member) =>
         _logWorker?.FlushedMetadata.GetPeerIncarnationRecord(member) ?? default;
 
@@ -156,17 +155,18 @@ internal sealed class MemberProcess
     public void ProbeReadiness(TimeSpan timeout, Action<Readiness> onCompleted) =>
         SubmitRequest(new ReadinessProbe(Lifecycle, () => LocalMonotonicNow, timeout, onCompleted).CreateInput());
 
-    /// <summary>A client has its answer.</summary>
     public void RemovePendingAttempt(RequestAttempt attempt) => _pendingAttempts.Remove(attempt.AttemptId);
 
     /// <summary>
-    /// Lets something happen in this process after a span of the world's time; not at all when it has ended, later when
-    /// it is paused.
+    /// Runs an action after a simulated delay. The action is dropped if the process has ended, and deferred while it is
+    /// paused.
     /// </summary>
     public void ScheduleAction(TimeSpan delay, Action action) =>
         _world.EventQueue.ScheduleAfter(delay, () => RunOrDeferWhilePaused(action));
 
-    /// <summary>The same for what needs the disk, which may take no orders then.</summary>
+    /// <summary>
+    /// Schedules an action like <see cref="ScheduleAction"/>, and also defers it while the disk hangs.
+    /// </summary>
     public void ScheduleDiskOperation(TimeSpan delay, Action action) =>
         ScheduleAction(delay, () => Host.RunWhenDiskResponds(() => RunOrDeferWhilePaused(action)));
 
@@ -192,10 +192,10 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>The process gets no time any more until <see cref="Resume"/>.</summary>
+    /// <summary>Suspends the process until <see cref="Resume"/> is called.</summary>
     public void Pause() => IsPaused = true;
 
-    /// <summary>The process goes on, and everything that happened meanwhile comes at once.</summary>
+    /// <summary>Resumes the process and runs all deferred actions.</summary>
     public void Resume()
     {
         if (!IsPaused || HasEnded)
@@ -212,7 +212,7 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>The process is gone; its clients see their connections close.</summary>
+    /// <summary>Ends the process and closes the connections of its clients.</summary>
     public void Terminate()
     {
         HasEnded = true;
@@ -243,7 +243,7 @@ internal sealed class MemberProcess
             default:
                 throw new InvariantViolationException(
                     "NoUnexpectedStop",
-                    $"M{MemberId} stops without a reason: {failure.Message}",
+                    $"M{MemberId} stopped unexpectedly: {failure.Message}",
                     failure
                 );
         }
@@ -357,7 +357,7 @@ internal sealed class MemberProcess
             case { BootstrapState: BootstrapState.DuplicateCluster }:
                 throw new InvariantViolationException(
                     "NoUnexpectedStop",
-                    $"M{MemberId} takes its cluster for a duplicate"
+                    $"M{MemberId} wrongly detected a duplicate cluster"
                 );
             case { Phase: MemberPhase.Stopped }:
                 _world.Trace.WriteLine($"M{MemberId} has shut down");
@@ -436,7 +436,7 @@ internal sealed class MemberProcess
         _backendDriver = _world.ExternalLogBackend?.StartDriver(this, storage.RecoveredState) ?? PersistAndSend;
         var log = Member.LogBackend.Status;
         _world.Trace.WriteLine(
-            $"M{MemberId} runs as boot {Member.Incarnation} in term {log.Term}, log ..{log.LastIndex}"
+            $"M{MemberId} runs as incarnation {Member.Incarnation} in term {log.Term}, log ..{log.LastIndex}"
         );
         UpdateLifecycle(_ => Lifecycle.OnMemberStarted());
         ScheduleStep();
@@ -542,7 +542,7 @@ internal sealed class MemberProcess
         }
     }
 
-    /// <summary>A member that stops by itself is a broken promise.</summary>
+    /// <summary>Runs part of a step, and reports a fatal error of the member as a violation.</summary>
     private MemberEffects RunConvertingErrorsToViolations(Func<MemberEffects> step)
     {
         try
@@ -559,7 +559,7 @@ internal sealed class MemberProcess
         {
             throw new InvariantViolationException(
                 "NoUnexpectedStop",
-                $"M{MemberId} stops by itself: {exception.Message}",
+                $"M{MemberId} stopped with a fatal error: {exception.Message}",
                 exception
             );
         }
@@ -573,14 +573,15 @@ internal sealed class MemberProcess
             _logWorker!.EnqueueWrite(record);
         }
 
-        foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != MemberId.Value)) // Nobody reaches an earlier life of itself.
+        // Messages to another generation of this member cannot be delivered.
+        foreach (var (to, message) in effects.MessagesToSend.Where(message => message.To.Value != MemberId.Value))
         {
             _world.Network[MemberId, to.WithoutGeneration].Send(this, to, message);
         }
     }
 
     /// <summary>
-    /// As in production, the timer is only ever set to an earlier instant; a turn too many does no harm.
+    /// Arms the step timer. As in production, it only moves to an earlier time, because an extra step is harmless.
     /// </summary>
     private void ArmStepTimer(Instant next)
     {

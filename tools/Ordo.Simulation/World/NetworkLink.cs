@@ -7,8 +7,9 @@ using Ordo.Replication.Wire;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// The way from one member to another, as <c>PeerLink</c> and <c>PeerConnectionHandler</c> make it: one side dials,
-/// greets, and sends on the connection; it dials again when that ends. Messages travel as the bytes of the peer wire.
+/// A one-way link between two members, modeled on <c>PeerLink</c> and <c>PeerConnectionHandler</c>. The source
+/// connects, performs the handshake and sends messages, and reconnects when the connection closes. Messages pass
+/// through the real codec.
 /// </summary>
 internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork network, MemberId from, MemberId to)
 {
@@ -27,7 +28,6 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     /// <summary>The member that is dialed.</summary>
     public MemberId TargetMemberId { get; } = to;
 
-    /// <summary>Whether nothing gets through.</summary>
     public bool IsCut { get; private set; }
 
     private sealed class Connection(MemberProcess dialer, MemberProcess acceptor)
@@ -41,16 +41,14 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         public Instant LatestScheduledArrivalAt { get; set; }
     }
 
-    /// <summary>
-    /// Lets nothing through from now on; what is sent meanwhile is lost, or held back until the link heals.
-    /// </summary>
+    /// <summary>Blocks the link. Messages are dropped, or buffered until the link is healed.</summary>
     public void Cut(bool buffersMessages)
     {
         IsCut = true;
         _buffersMessagesWhileCut = buffersMessages;
     }
 
-    /// <summary>Lets everything through again.</summary>
+    /// <summary>Unblocks the link and delivers the buffered messages.</summary>
     public void Heal()
     {
         IsCut = false;
@@ -62,11 +60,11 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         _bufferedDeliveries.Clear();
     }
 
-    /// <summary>Dials, and again after a while as long as it fails.</summary>
+    /// <summary>Connects to the target, and retries with backoff until it succeeds.</summary>
     public void Dial(MemberProcess dialer) => Dial(dialer, InitialRedialDelay);
 
     /// <summary>
-    /// Breaks the connection, as a firewall or a switch does: both ends notice, what was under way is lost.
+    /// Resets the connection, as a firewall might. Both ends notice, and messages in flight are lost.
     /// </summary>
     public void ResetConnection()
     {
@@ -78,7 +76,6 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         }
     }
 
-    /// <summary>Breaks the connection when its two ends may not talk to each other any more.</summary>
     public void ResetConnectionUnlessAllowed(Func<MemberProcess, MemberProcess, bool> isAllowed)
     {
         if (_connection is { } connection && !isAllowed(connection.DialingProcess, connection.AcceptingProcess))
@@ -88,7 +85,8 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     }
 
     /// <summary>
-    /// One end of the connection has ended; the other learns of it, if anybody tells and the network lets it through.
+    /// Handles the exit of a process. The other end notices only if the operating system closes the connection and the
+    /// link is not cut.
     /// </summary>
     public void OnProcessEnded(MemberProcess process, bool closesConnections)
     {
@@ -102,7 +100,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
 
         if (connection.DialingProcess == process)
         {
-            _connection = null; // What it sent before its end may still arrive.
+            _connection = null; // Messages that were already sent may still arrive.
             if (closesConnections && !IsCut)
             {
                 world.EventQueue.ScheduleAfter(PickDelay(), () => NotifyAcceptorOfDisconnect(connection));
@@ -116,7 +114,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     }
 
     /// <summary>Sends one message, if there is a connection.</summary>
-    /// <param name="to">Whom it is for: an earlier or later life of whoever is there gets nothing of it.</param>
+    /// <param name="to">The recipient. The message is dropped if the connected member has another generation.</param>
     public void Send(MemberProcess sender, MemberId to, PeerMessage message)
     {
         if (
@@ -253,8 +251,8 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     }
 
     /// <summary>
-    /// Exchanges greetings, as bytes, and lets both sides judge: a directory that is not the cluster's stays outside
-    /// (INVARIANTS 9).
+    /// Exchanges encoded handshakes, and returns whether both sides accept them. A member rejects a data directory that
+    /// does not belong to the cluster.
     /// </summary>
     private bool TryHandshake(MemberProcess dialer, MemberProcess acceptor)
     {
@@ -274,7 +272,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
         var received = new ReadOnlySequence<byte>(_frameWriter.ToArray());
         PeerFrameCodec.TryRead(ref received, out var payload);
         return HandshakeCodec.Read(payload).Handshake
-            ?? throw new InvariantViolationException("Codec", $"the greeting of {handshake.From} cannot be read");
+            ?? throw new InvariantViolationException("Codec", $"the handshake of {handshake.From} cannot be read");
     }
 
     private void CloseConnection(Connection connection)
@@ -284,7 +282,7 @@ internal sealed class NetworkLink(SimulationWorld world, SimulatedNetwork networ
     }
 
     /// <summary>
-    /// The accepting side hears that the connection is closed, unless a newer one has taken its place.
+    /// Notifies the accepting side that the connection has closed, unless a newer one has replaced it.
     /// </summary>
     private void NotifyAcceptorOfDisconnect(Connection connection)
     {

@@ -2,12 +2,12 @@ using Ordo.Primitives;
 
 namespace Ordo.Simulation;
 
-/// <summary>The character of a network. Chances are per message.</summary>
-/// <param name="MinDelay">The shortest way.</param>
-/// <param name="MaxDelay">The longest usual way.</param>
-/// <param name="LatencySpikeChance">How many messages take up to twenty times the longest usual way.</param>
-/// <param name="LossChance">How many get lost although the connection stays.</param>
-/// <param name="DuplicateChance">How many arrive twice.</param>
+/// <summary>The latency and reliability of a network. Probabilities apply to each message.</summary>
+/// <param name="MinDelay">The minimum delay.</param>
+/// <param name="MaxDelay">The maximum delay without a latency spike.</param>
+/// <param name="LatencySpikeChance">The probability of an extra delay of up to 20 times the maximum.</param>
+/// <param name="LossChance">The probability that a message is lost although the connection stays open.</param>
+/// <param name="DuplicateChance">The probability that a message arrives twice.</param>
 /// <param name="PreservesOrder">Whether messages of one connection arrive in order, as over TCP.</param>
 internal sealed record NetworkProfile(
     TimeSpan MinDelay,
@@ -19,8 +19,8 @@ internal sealed record NetworkProfile(
 )
 {
     /// <summary>
-    /// A network as a seed has it while no fault is on: half of them like TCP, the others worse than any connection may
-    /// be.
+    /// Creates the baseline network of a run. Half of the networks behave like TCP. The others also lose, duplicate and
+    /// reorder messages.
     /// </summary>
     public static NetworkProfile CreateRandom(SeededRandom random)
     {
@@ -36,7 +36,7 @@ internal sealed record NetworkProfile(
             : new NetworkProfile(min, max, 0.01, random.NextBool(0.5) ? 0.02 : 0.002, 0.02, PreservesOrder: false);
     }
 
-    /// <summary>The same network in a bad hour.</summary>
+    /// <summary>Returns a copy with more delay, loss and duplication.</summary>
     public NetworkProfile CreateDegradedCopy(SeededRandom random) =>
         this with
         {
@@ -47,7 +47,6 @@ internal sealed record NetworkProfile(
             PreservesOrder = false,
         };
 
-    /// <summary>How long one message takes.</summary>
     public TimeSpan PickDelay(SeededRandom random)
     {
         var delay = random.NextInRange(MinDelay, MaxDelay);

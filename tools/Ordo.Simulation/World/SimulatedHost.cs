@@ -4,10 +4,7 @@ using Ordo.Storage;
 
 namespace Ordo.Simulation;
 
-/// <summary>
-/// One computer with its disk and its clocks, and whoever restarts the member on it. It outlives the member's
-/// processes.
-/// </summary>
+/// <summary>One computer with a disk and clocks. It starts the member's processes and outlives them.</summary>
 internal sealed class SimulatedHost
 {
     private readonly SimulationWorld _world;
@@ -23,7 +20,6 @@ internal sealed class SimulatedHost
         Clock = new MemberClock(new Instant(_random.NextInRange(0, 1_000_000_000_000)));
     }
 
-    /// <summary>The member that lives here.</summary>
     public MemberId MemberId { get; }
 
     /// <summary>The clocks of this computer.</summary>
@@ -32,19 +28,18 @@ internal sealed class SimulatedHost
     /// <summary>The disk that is mounted now.</summary>
     public MemoryDisk Disk { get; private set; } = new();
 
-    /// <summary>The feature level that the program on this computer knows.</summary>
+    /// <summary>The highest feature level that the installed version supports.</summary>
     public int SupportedFeatureLevel { get; private set; } = CounterModule.RequiredFeatureLevel;
 
-    /// <summary>The process that runs or starts here; null while none does.</summary>
+    /// <summary>The running or starting process, or null.</summary>
     public MemberProcess? Process { get; private set; }
 
-    /// <summary>The process, when its member takes turns.</summary>
     public MemberProcess? ProcessWithStartedMember => Process is { Member: not null } process ? process : null;
 
     /// <summary>How much slower the disk is than usual.</summary>
     public int DiskLatencyFactor { get; set; } = 1;
 
-    /// <summary>Whether the disk takes no orders at the moment: what it is given waits until it does.</summary>
+    /// <summary>Whether the disk is unresponsive. Operations wait until it responds again.</summary>
     public bool IsDiskHung
     {
         get => _actionsWaitingForDisk is not null;
@@ -60,38 +55,36 @@ internal sealed class SimulatedHost
     }
 
     /// <summary>
-    /// What a disk that lies will have after the next loss of power, and how far that goes: it says that it flushes,
-    /// and does not.
+    /// For a disk that ignores flushes, the contents that survive a power loss and the newest record in them.
     /// </summary>
     public (MemoryDisk Disk, IncarnationRecord Newest)? DiskCopyFromLastRealFlush { get; set; }
 
-    /// <summary>Whether an error of the disk was asked for, so that a member may stop because of one.</summary>
+    /// <summary>Whether a disk error was injected, in which case the member is allowed to stop.</summary>
     public bool IsDiskErrorInjected { get; set; }
 
-    /// <summary>Whether the disk stops in the middle of something as the sign that the power goes.</summary>
+    /// <summary>Whether the next disk error represents a power loss during that operation.</summary>
     public bool LosesPowerOnDiskError { get; set; }
 
-    /// <summary>Told when that has happened.</summary>
+    /// <summary>Runs when the host loses power during a disk operation.</summary>
     public Action? PowerFailureCallback { get; set; }
 
-    /// <summary>Told when the member has stopped because of an error of the disk.</summary>
+    /// <summary>Runs when the member stops because of an injected disk error.</summary>
     public Action? DiskFailureCallback { get; set; }
 
-    /// <summary>Whether another directory than the member's own is mounted: an empty one, or an older copy.</summary>
+    /// <summary>Whether an empty directory or an older copy is mounted instead of the member's own directory.</summary>
     public bool HasSwappedDataDirectory => _originalDisk is not null;
 
     /// <summary>
-    /// Whether the disk is not the one that the member began with: its directory joins the cluster when that says so.
+    /// Whether the original disk was replaced. The member must then wait to be admitted to the cluster.
     /// </summary>
     public bool HasReplacementDisk { get; private set; }
 
-    /// <summary>Whether that one is an older copy.</summary>
+    /// <summary>Whether the mounted directory is an older copy.</summary>
     public bool IsDirectoryRolledBack { get; private set; }
 
-    /// <summary>Whether bits of the directory were turned over, so that the member may find it damaged.</summary>
+    /// <summary>Whether corruption was injected, in which case the member is allowed to report it.</summary>
     public bool IsDiskCorrupt { get; set; }
 
-    /// <summary>Does something that needs the disk, as soon as that takes orders.</summary>
     public void RunWhenDiskResponds(Action action)
     {
         if (_actionsWaitingForDisk is null)
@@ -104,7 +97,7 @@ internal sealed class SimulatedHost
         }
     }
 
-    /// <summary>Starts the member's process, unless one is there.</summary>
+    /// <summary>Starts the member's process unless it is already running.</summary>
     public void StartProcess()
     {
         if (Process is null)
@@ -115,13 +108,12 @@ internal sealed class SimulatedHost
         }
     }
 
-    /// <summary>Starts the member's process after a while.</summary>
     public void StartProcessAfter(TimeSpan delay) => _world.EventQueue.ScheduleAfter(delay, StartProcess);
 
-    /// <summary>Another program is installed here: one of before, or the one that replaces it.</summary>
+    /// <summary>Installs a version that supports the given feature level, and restarts a running process.</summary>
     public void InstallVersionWithFeatureLevel(int featureLevel)
     {
-        _world.Trace.WriteLine($"M{MemberId} gets a program of feature level {featureLevel}");
+        _world.Trace.WriteLine($"M{MemberId} installs a version with feature level {featureLevel}");
         _world.Checkers.FeatureLevelChecker.SetMemberSupportedLevel(MemberId, featureLevel);
         SupportedFeatureLevel = featureLevel;
         if (Process is not null)
@@ -131,7 +123,7 @@ internal sealed class SimulatedHost
         }
     }
 
-    /// <summary>The process is killed; what it gave to the system stays.</summary>
+    /// <summary>Kills the process. Unflushed writes survive in the operating system's cache.</summary>
     public void KillProcess()
     {
         TerminateProcess(closesConnections: true);
@@ -139,7 +131,7 @@ internal sealed class SimulatedHost
         IsDiskErrorInjected = false;
     }
 
-    /// <summary>The power goes: what was not flushed is lost, stays or is torn.</summary>
+    /// <summary>Cuts the power. Unflushed writes may be lost, kept or torn.</summary>
     public void LosePower()
     {
         TerminateProcess(closesConnections: false);
@@ -148,7 +140,7 @@ internal sealed class SimulatedHost
         LosesPowerOnDiskError = false;
     }
 
-    /// <summary>The process ends by itself, as after a failed flush; it is started again after a while.</summary>
+    /// <summary>Schedules a restart after the process has exited, for example because a flush failed.</summary>
     public void RestartAfterProcessExit(string reason)
     {
         _world.Trace.WriteLine($"M{MemberId} stops: {reason}");
@@ -156,18 +148,17 @@ internal sealed class SimulatedHost
         StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(800)));
     }
 
-    /// <summary>The power goes in the middle of work on the disk, and comes back after a while.</summary>
+    /// <summary>Cuts the power during a disk operation, and schedules a restart.</summary>
     public void LosePowerAndScheduleRestart()
     {
-        _world.Trace.WriteLine($"M{MemberId} loses power in the middle of a change of its disk");
+        _world.Trace.WriteLine($"M{MemberId} loses power during a disk operation");
         PowerFailureCallback?.Invoke();
         LosePower();
         StartProcessAfter(_random.NextInRange(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1500)));
     }
 
     /// <summary>
-    /// The member has learned that its directory is an older copy: it takes no part until somebody puts the newest one
-    /// back.
+    /// Checks that a reported rollback was injected, and stops the process until its directory is restored.
     /// </summary>
     public void HandleRollbackDetected()
     {
@@ -175,31 +166,26 @@ internal sealed class SimulatedHost
         {
             throw new InvariantViolationException(
                 "RollbackDetection",
-                $"M{MemberId} takes its own newest directory for an older copy"
+                $"M{MemberId} reported a rollback, but its directory is current"
             );
         }
 
-        _world.Trace.WriteLine($"M{MemberId} knows that its directory is an old copy");
+        _world.Trace.WriteLine($"M{MemberId} detected that its directory was rolled back");
         _world.Counters.RollbacksDetected++;
         KillProcess();
     }
 
-    /// <summary>
-    /// The member has learned that the cluster goes on without its directory: it ends, until somebody gives it a new
-    /// one.
-    /// </summary>
+    /// <summary>Stops the process of a removed member until it gets a new directory.</summary>
     public void HandleMemberRemoved()
     {
         _world.Trace.WriteLine($"M{MemberId} was removed");
         KillProcess();
     }
 
-    /// <summary>
-    /// The member has quarantined its files. It restarts with what is left, which counts as a new disk.
-    /// </summary>
+    /// <summary>Restarts a member that has quarantined its files. The remaining contents count as a new disk.</summary>
     public void RestartWithQuarantinedDirectory()
     {
-        _world.Trace.WriteLine($"M{MemberId} begins anew");
+        _world.Trace.WriteLine($"M{MemberId} restarts after quarantining its files");
         var resetDisk = Disk.Copy();
         KillProcessAndReplaceDisk();
         Disk = resetDisk;
@@ -215,19 +201,18 @@ internal sealed class SimulatedHost
             );
         });
 
-    /// <summary>
-    /// Somebody mounts another directory in the place of the member's: an older copy of it, or an empty one.
-    /// </summary>
+    /// <summary>Mounts an older copy of the member's directory, or an empty directory if the copy is null.</summary>
     public void KillProcessAndSwapDirectory(MemoryDisk? rolledBackCopy)
     {
         KillProcess();
         _originalDisk = Disk;
         Disk = rolledBackCopy ?? new MemoryDisk();
+        // In a named cluster, an empty directory gets the same identity again, so it looks like a rollback.
         IsDirectoryRolledBack =
-            rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk); // There an empty one is known by what it lacks.
+            rolledBackCopy is not null || (_world.Profile.BootstrapsByClusterName && !HasReplacementDisk);
     }
 
-    /// <summary>The member's disk is gone for good, and a new one is in its place.</summary>
+    /// <summary>Permanently replaces the member's disk with an empty one.</summary>
     public void KillProcessAndReplaceDisk()
     {
         KillProcess();
@@ -236,7 +221,7 @@ internal sealed class SimulatedHost
         (HasReplacementDisk, IsDirectoryRolledBack, IsDiskCorrupt) = (true, false, false);
     }
 
-    /// <summary>The member's own directory comes back.</summary>
+    /// <summary>Mounts the member's own directory again.</summary>
     public void KillProcessAndRestoreDirectory()
     {
         KillProcess();
@@ -245,7 +230,6 @@ internal sealed class SimulatedHost
         IsDirectoryRolledBack = false;
     }
 
-    /// <summary>No fault is on this host any more, and the member runs.</summary>
     public void ClearFaultsAndStartProcess()
     {
         Clock.SetDrift(_world.EventQueue.Now, 0);
@@ -255,7 +239,7 @@ internal sealed class SimulatedHost
         Process?.Resume();
         if (IsDiskErrorInjected)
         {
-            KillProcess(); // The error that waits for its moment goes with the process.
+            KillProcess(); // This clears the pending disk error.
         }
 
         if (HasSwappedDataDirectory)

@@ -29,20 +29,19 @@ internal sealed class SimulatedLogWorker
         _worker = new LogWorker(storage, process.PostInput);
     }
 
-    /// <summary>The notes that are on the disk.</summary>
     public MemberMetadata FlushedMetadata { get; private set; }
 
-    /// <summary>Gives a record to be written and flushed.</summary>
+    /// <summary>Queues a record to be written and flushed.</summary>
     public void EnqueueWrite(LogRecord record) => Enqueue(new LogJob(record, default));
 
-    /// <summary>Gives the segments up to a snapshot free.</summary>
+    /// <summary>Queues the release of the segments that a snapshot covers.</summary>
     public void ReleaseSegmentsUpTo(LogIndex snapshotIndex) => Enqueue(new LogJob(Record: null, snapshotIndex));
 
-    /// <summary>Starts to work.</summary>
     public void Start() => Step();
 
     /// <summary>
-    /// The member stops as it is asked to: what was given is written, and sealed. False when the process ended of it.
+    /// Writes the queued records and the tail marker during a graceful shutdown. Returns false if a disk error ended
+    /// the process.
     /// </summary>
     public bool Drain() => _memberProcess.TryRunDiskOperation(_worker.DrainAndAppendTailMarker);
 
@@ -95,11 +94,11 @@ internal sealed class SimulatedLogWorker
         _world.Observer.OnLogRecordFlushed(_memberProcess, flushed.PersistBatch);
         UpdateDiskFullCounters();
 
-        // Until the thread comes round to preparing for later, the next record may be there.
+        // The delay lets the next record arrive before the worker starts its background work.
         _memberProcess.ScheduleDiskOperation(_random.NextInRange(TimeSpan.Zero, PickFlushLatency()), Step);
     }
 
-    /// <summary>Steps again after the rest, unless a job comes before.</summary>
+    /// <summary>Schedules a step after the worker's wait time, unless a job arrives first.</summary>
     private void WaitForWork()
     {
         _isBusy = false;

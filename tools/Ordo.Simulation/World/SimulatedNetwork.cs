@@ -3,7 +3,7 @@ using Ordo.Replication;
 
 namespace Ordo.Simulation;
 
-/// <summary>All links between the members, one per direction, and the faults that can be on them.</summary>
+/// <summary>The links between the members, one for each direction.</summary>
 internal sealed class SimulatedNetwork
 {
     private readonly Dictionary<(MemberId From, MemberId To), NetworkLink> _links = [];
@@ -35,7 +35,7 @@ internal sealed class SimulatedNetwork
         _links.Values.Where(link => link.TargetMemberId == member);
 
     /// <summary>
-    /// A process runs: it dials its peers, and what was connected to an earlier life of it finds out.
+    /// Connects a new process to its peers, and resets their connections to its previous incarnation.
     /// </summary>
     public void OnProcessStarted(MemberProcess process)
     {
@@ -50,7 +50,7 @@ internal sealed class SimulatedNetwork
         }
     }
 
-    /// <summary>A member knows of a newer roster: its connections to others end.</summary>
+    /// <summary>Closes a member's connections to peers that are not in its new cluster configuration.</summary>
     public void OnConfigurationChanged(MemberProcess process, ClusterConfiguration configuration)
     {
         foreach (
@@ -69,8 +69,8 @@ internal sealed class SimulatedNetwork
     }
 
     /// <summary>
-    /// A process has ended. When only the process ended, its system closes the connections; when the power went, nobody
-    /// tells.
+    /// Handles the exit of a process. The operating system closes the connections of a killed process, but not after a
+    /// power loss.
     /// </summary>
     public void OnProcessEnded(MemberProcess process, bool closesConnections)
     {
@@ -87,7 +87,7 @@ internal sealed class SimulatedNetwork
     /// <summary>Whether messages get through in both directions.</summary>
     public bool CanCommunicate(MemberId a, MemberId b) => !this[a, b].IsCut && !this[b, a].IsCut;
 
-    /// <summary>No cuts any more; what was held back arrives.</summary>
+    /// <summary>Heals all links and delivers the buffered messages.</summary>
     public void HealAllLinks()
     {
         foreach (var link in _links.Values)

@@ -28,7 +28,7 @@ internal sealed class SimulatedSnapshotWorker
         _snapshotJobFactory = new SnapshotJobFactory(storage, logWorker.ReleaseSegmentsUpTo, OnJobResult);
     }
 
-    /// <summary>Starts what a turn asks for.</summary>
+    /// <summary>Queues the jobs that a step has requested.</summary>
     public void EnqueueJobs(MemberEffects effects)
     {
         foreach (
@@ -78,12 +78,12 @@ internal sealed class SimulatedSnapshotWorker
                 break;
             case DiskCorruptionFoundInput corruption when _memberProcess.Host.IsDiskCorrupt:
                 counters.CorruptionsWhileRunning++;
-                _world.Trace.WriteLine($"M{_memberProcess.MemberId} writes anew what is damaged: {corruption.Summary}");
+                _world.Trace.WriteLine($"M{_memberProcess.MemberId} repairs corruption: {corruption.Summary}");
                 break;
             case DiskCorruptionFoundInput corruption:
                 throw new InvariantViolationException(
                     "NoUnexpectedStop",
-                    $"M{_memberProcess.MemberId} takes a sound disk for a damaged one: {corruption.Summary}"
+                    $"M{_memberProcess.MemberId} reported corruption on an intact disk: {corruption.Summary}"
                 );
             case SnapshotOpenedInput:
                 counters.SnapshotsSent++;

@@ -1,6 +1,6 @@
 namespace Ordo.Simulation;
 
-/// <summary>What happened how often in a run, to show that the run meant something.</summary>
+/// <summary>Counts the events of a run, to show what it covered.</summary>
 internal sealed class SimulationCounters
 {
     public long MemberSteps;
@@ -60,7 +60,6 @@ internal sealed class SimulationCounters
         }
     }
 
-    /// <summary>Name and number of everything counted.</summary>
     public IEnumerable<(string Name, long Count)> GetAll() =>
         typeof(SimulationCounters).GetFields().Select(field => (field.Name, (long)field.GetValue(this)!));
 }

@@ -7,14 +7,13 @@ using Ordo.Storage;
 namespace Ordo.Simulation;
 
 /// <summary>
-/// What a seed draws once, before anything happens: the size of the cluster, the options of its members, the character
-/// of network, disk and load.
+/// The settings that a seed chooses before its run starts: cluster size, member options, network, disks and load.
 /// </summary>
 internal sealed record SimulationProfile
 {
     /// <summary>
-    /// A command of the simulated clients, encoded, with what the log puts around it; small, so that small segments
-    /// hold many.
+    /// The maximum size of a simulated command, including log overhead. It is small so that small segments hold many
+    /// commands.
     /// </summary>
     private const int MaxCommandBytes = 512;
 
@@ -22,41 +21,43 @@ internal sealed record SimulationProfile
     public required int MemberCount { get; init; }
 
     /// <summary>
-    /// Whether the members form the cluster by meeting, as <c>serve --bootstrap</c> does, instead of being formed at
-    /// once.
+    /// Whether the members bootstrap through handshakes, as with <c>serve --bootstrap</c>, instead of starting with
+    /// prepared directories.
     /// </summary>
     public required bool BootstrapsByHandshake { get; init; }
 
     /// <summary>
-    /// Whether a name stands for the cluster instead, so that a majority begins and one member comes late.
+    /// Whether the cluster bootstraps from its name. A quorum then starts first, and one member joins late.
     /// </summary>
     public required bool BootstrapsByClusterName { get; init; }
 
     /// <summary>The size of a log segment in bytes.</summary>
     public required int SegmentBytes { get; init; }
 
-    /// <summary>After how many delivered bytes a member takes a snapshot.</summary>
+    /// <summary>The number of applied bytes after which a member takes a snapshot.</summary>
     public required long SnapshotIntervalBytes { get; init; }
 
-    /// <summary>How many entries stay in memory behind a snapshot.</summary>
+    /// <summary>The number of entries that stay in memory although a snapshot covers them.</summary>
     public required int SnapshotCatchUpEntries { get; init; }
 
-    /// <summary>The most bytes of entries in one append message; 1 sends each entry by itself.</summary>
+    /// <summary>
+    /// The maximum size of the entries in one append message. A value of 1 sends each entry separately.
+    /// </summary>
     public required int MaxAppendBytes { get; init; }
 
-    /// <summary>The shortest election time-out; the longest is twice that.</summary>
+    /// <summary>The minimum election timeout. The maximum is twice as long.</summary>
     public required TimeSpan MinElectionTimeout { get; init; }
 
     /// <summary>Whether a starting member waits for the handshakes of its peers, as it does in production.</summary>
     public bool WaitsForPeersAtStart { get; init; } = true;
 
-    /// <summary>What may be switched off of Raft's protections beyond the paper.</summary>
+    /// <summary>Whether a member checks that it can win an election before it increases its term.</summary>
     public required bool UsePreVote { get; init; }
 
-    /// <summary>See <see cref="UsePreVote"/>.</summary>
+    /// <summary>Whether a leader steps down when it loses contact with a quorum.</summary>
     public required bool UseCheckQuorum { get; init; }
 
-    /// <summary>See <see cref="UsePreVote"/>.</summary>
+    /// <summary>Whether followers send hints that help the leader find where their logs diverge.</summary>
     public required bool UseConflictHints { get; init; }
 
     /// <summary>Whether a closed connection of the leader starts an election at once.</summary>
@@ -74,36 +75,37 @@ internal sealed record SimulationProfile
     /// <summary>The longest time a client waits between two requests.</summary>
     public required TimeSpan MaxThinkTime { get; init; }
 
-    /// <summary>The most commands that wait at a member; small in some seeds, so that "busy" is answered too.</summary>
+    /// <summary>
+    /// The maximum number of pending commands per member. Some seeds use a small value to test overload.
+    /// </summary>
     public required int MaxPendingCommands { get; init; }
 
-    /// <summary>The most entries delivered in one turn.</summary>
     public required int MaxAppliedEntriesPerStep { get; init; }
 
     /// <summary>Whether some clients use topics.</summary>
     public required bool HasTopicClients { get; init; }
 
-    /// <summary>Whether the members are updated one by one while clients already ask for topics.</summary>
+    /// <summary>
+    /// Whether the members are upgraded one at a time while a client sends commands of the new feature level.
+    /// </summary>
     public required bool HasRollingUpgrade { get; init; }
 
     /// <summary>
-    /// What all topics may take; little in some seeds, so that messages go to make room, and publications are refused.
+    /// The quota for all topics. Some seeds use a small value, so that messages are trimmed or rejected.
     /// </summary>
     public required long TopicQuotaBytes { get; init; }
 
     /// <summary>Whether clients also send random commands of every kind, and their backups are restored.</summary>
     public bool HasRandomCommandClients { get; init; }
 
-    /// <summary>What faults are drawn from.</summary>
     public required FaultTheme FaultTheme { get; init; }
 
     /// <summary>
-    /// Over links slower than this, a log is not searched entry by entry for the place where it agrees: it takes
-    /// minutes.
+    /// Slower networks always use conflict hints, because backtracking one entry at a time would take minutes.
     /// </summary>
     private static readonly TimeSpan MaxNetworkDelayWithoutConflictHints = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>Draws the profile of a seed, the theme of its faults too if none is given.</summary>
+    /// <summary>Creates a random profile. The fault theme is random too unless it is specified.</summary>
     public static SimulationProfile CreateRandom(SeededRandom random, string? themeName)
     {
         var theme = themeName is null ? FaultTheme.PickRandom(random) : FaultTheme.FromName(themeName);
@@ -143,7 +145,7 @@ internal sealed record SimulationProfile
                 !network.PreservesOrder
                 || network.MaxDelay > MaxNetworkDelayWithoutConflictHints
                 || bootstrapsByClusterName
-                || random.NextBool(0.7), // Without hints, the way back goes one by one.
+                || random.NextBool(0.7), // Without hints, the leader backtracks one entry at a time.
             FastElectionOnDisconnect = random.NextBool(0.85),
             NetworkProfile = network,
             FlushLatencyRange = fastFlush
@@ -160,7 +162,6 @@ internal sealed record SimulationProfile
         };
     }
 
-    /// <summary>The options of one member.</summary>
     public MemberOptions CreateMemberOptions(DirectoryIdentity identity) =>
         new()
         {
@@ -193,7 +194,7 @@ internal sealed record SimulationProfile
             },
         };
 
-    /// <summary>The options of a member's log: a record of the largest batch fits into a segment.</summary>
+    /// <summary>Creates log options with which the largest batch fits into one segment.</summary>
     public WalOptions CreateWalOptions() =>
         new()
         {

@@ -11,7 +11,7 @@ namespace Ordo.Simulation;
 /// </summary>
 internal sealed partial class SimulationWorld
 {
-    /// <summary>What every seed reaches before its clients stop.</summary>
+    /// <summary>The number of operations that every run completes before its clients stop.</summary>
     public const int MinClientOperations = 2000;
 
     private static readonly Instant FaultsStartAt = new(1_500_000);
@@ -77,7 +77,7 @@ internal sealed partial class SimulationWorld
 
     public IReadOnlyList<SimulatedHost> Hosts { get; }
 
-    /// <summary>A minority whose wall clocks may show anything, from the start on.</summary>
+    /// <summary>The minority of hosts whose wall clocks may be wrong at any time.</summary>
     public IReadOnlyList<SimulatedHost> HostsWithUnreliableClocks { get; }
 
     public SimulatedNetwork Network { get; }
@@ -101,23 +101,24 @@ internal sealed partial class SimulationWorld
     /// <summary>When a member last received a chunk of a snapshot.</summary>
     public Instant LastSnapshotChunkAt { get; set; }
 
-    /// <summary>From here on no client begins anything new.</summary>
+    /// <summary>The time after which clients start no new requests.</summary>
     public Instant ClientsStopAt { get; private set; } = Instant.DistantFuture;
 
-    /// <summary>The host of a member.</summary>
     public SimulatedHost GetHost(MemberId member) => Hosts[member.Value - 1];
 
-    /// <summary>Random numbers of one part of the world: more draws elsewhere change nothing here.</summary>
+    /// <summary>
+    /// Creates an independent random stream, so that extra draws in one component do not affect the others. The name is
+    /// part of the stream's seed.
+    /// </summary>
     public SeededRandom CreateNamedRandom(string streamName) => CreateNamedRandom(_seed, streamName);
 
-    /// <summary>The way between a client and a member, one direction.</summary>
+    /// <summary>Picks the one-way delay between a client and a member.</summary>
     public TimeSpan PickClientNetworkDelay() =>
         _random.NextInRange(TimeSpan.FromMicroseconds(20), TimeSpan.FromMicroseconds(300));
 
-    /// <summary>A number for the next attempt of a client.</summary>
     public long NextAttemptId() => ++_lastAttemptId;
 
-    /// <summary>An id that nothing else has, of version 4 as all that are drawn (RFC 9562, §5.4).</summary>
+    /// <summary>Creates a version 4 UUID from the seeded random stream (RFC 9562, section 5.4).</summary>
     public Guid NewGuid()
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -127,11 +128,11 @@ internal sealed partial class SimulationWorld
         return new Guid(bytes, bigEndian: true);
     }
 
-    /// <summary>Something to check when all is over.</summary>
+    /// <summary>Adds a check that runs at the end of the simulation.</summary>
     public void AddFinalCheck(Action check) => _finalChecks.Add(check);
 
     /// <summary>Runs to the end.</summary>
-    /// <exception cref="InvariantViolationException">A promise is broken.</exception>
+    /// <exception cref="InvariantViolationException">An invariant was violated.</exception>
     public void Run()
     {
         Trace.WriteLine($"seed {_seed} {Profile}");
@@ -178,7 +179,7 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    /// <summary>Lets the members meet, and starts them.</summary>
+    /// <summary>Prepares the data directories and schedules the start of each member.</summary>
     public void BootstrapCluster()
     {
         if (ExternalLogBackend is null && !Profile.BootstrapsByHandshake && !Profile.BootstrapsByClusterName)
@@ -205,7 +206,6 @@ internal sealed partial class SimulationWorld
         }
     }
 
-    /// <summary>Lets all clients begin.</summary>
     public void StartClients()
     {
         for (var number = 1; number <= Profile.ClientCount; number++)
@@ -244,7 +244,7 @@ internal sealed partial class SimulationWorld
         _clients.ForEach(client => client.Start());
     }
 
-    /// <summary>Lets everything happen that is due before an instant.</summary>
+    /// <summary>Runs all events that are due before a time.</summary>
     public void RunUntil(Instant instant)
     {
         while (EventQueue.RunNext(instant)) { }
@@ -270,7 +270,7 @@ internal sealed partial class SimulationWorld
         {
             throw new InvariantViolationException(
                 nameof(LivenessChecker),
-                "long after the last fault a member that was replaced does not vote yet"
+                "a replaced member did not become a voter after the faults ended"
             );
         }
 
@@ -278,8 +278,8 @@ internal sealed partial class SimulationWorld
     }
 
     /// <summary>
-    /// Nothing is wrong but one disk, that of a leader or of the next one, which hangs: the others are a sound
-    /// majority, and go on.
+    /// Hangs one disk, usually that of the current or next leader, and checks that the remaining quorum keeps serving
+    /// clients.
     /// </summary>
     private void CheckProgressWithHungDisk()
     {
@@ -336,7 +336,7 @@ internal sealed partial class SimulationWorld
             {
                 throw new InvariantViolationException(
                     nameof(LivenessChecker),
-                    $"long after the last fault only {Counters.ClientOperations} requests have ended"
+                    $"only {Counters.ClientOperations} requests completed before the deadline"
                 );
             }
 
@@ -358,7 +358,7 @@ internal sealed partial class SimulationWorld
         Checkers.LivenessChecker.CheckConverged(CountActiveClientsAndMemberFaults(), GetAppliedIndexes());
     }
 
-    /// <summary>Each member has every message that is kept, up to the last one.</summary>
+    /// <summary>Checks that each member has every retained message.</summary>
     private void CheckFinalTopics()
     {
         foreach (var topics in Hosts.Select(host => host.ProcessWithStartedMember!.Member!.State.Topics))

@@ -4,10 +4,9 @@ namespace Ordo.Simulator;
 /// A bug that is injected on purpose, as a patch of the product's sources, to show that the simulator sees it.
 /// </summary>
 /// <param name="Name">The name of the patch.</param>
-/// <param name="FaultThemeName">The faults under which it shows soonest; null when any will do.</param>
+/// <param name="FaultThemeName">The fault theme that exposes the bug soonest, or null for any theme.</param>
 internal sealed record InjectedBug(string Name, string? FaultThemeName = null)
 {
-    /// <summary>All of them.</summary>
     public static IReadOnlyList<InjectedBug> All { get; } =
     [
         new("acknowledge-before-flush"),

@@ -5,23 +5,20 @@ using Ordo.Simulation;
 namespace Ordo.Simulator;
 
 /// <summary>
-/// Injects each known bug into a copy of the sources, builds the simulator there, and runs seeds until a checker sees
-/// it. Each must be seen; and the same seed must pass without the bug.
+/// Injects each bug into a copy of the sources, builds the simulator, and runs seeds until a checker detects the bug.
+/// The failing seed must pass without the bug.
 /// </summary>
 internal static partial class InjectedBugsCommand
 {
-    /// <summary>
-    /// How long a match may take, in ms of real time: far above what a loaded machine needs, it only ends one that
-    /// would never end.
-    /// </summary>
+    /// <summary>The timeout for a match. It is long enough for a heavily loaded machine.</summary>
     private const int RegexTimeoutMs = 60_000;
 
     /// <summary>Far more seeds than any of the bugs needs.</summary>
     private const int MaxSeedsPerBug = 400;
 
     /// <summary>
-    /// Runs the command. 0: every bug was caught; 1: one was not, or does not apply any more; 2: there is none of
-    /// that name.
+    /// Runs the command. Returns 0 if every bug was caught, 1 if a bug was missed or could not be injected, and 2 for
+    /// an unknown name.
     /// </summary>
     public static int Run(string[] args, TextWriter output)
     {
@@ -29,7 +26,7 @@ internal static partial class InjectedBugsCommand
         if (bugs.Count != (args.Length == 0 ? InjectedBug.All.Count : args.Length))
         {
             Console.Error.WriteLine(
-                "injected-bugs: expected nothing, or names of: "
+                "injected-bugs: invalid arguments. Omit them to run all bugs, or choose from: "
                     + $"{string.Join(", ", InjectedBug.All.Select(bug => bug.Name))}."
             );
             return 2;
@@ -61,9 +58,7 @@ internal static partial class InjectedBugsCommand
     {
         if (!tree.ApplyPatch(bug.PatchPath))
         {
-            output.WriteLine(
-                $"{bug.Name, -40} NOT APPLIED: the sources have changed, make the patch anew: {bug.PatchPath}"
-            );
+            output.WriteLine($"{bug.Name, -40} NOT APPLIED: the sources have changed. Regenerate {bug.PatchPath}");
             return false;
         }
 

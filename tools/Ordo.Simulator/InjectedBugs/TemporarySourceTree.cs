@@ -34,11 +34,11 @@ internal sealed class TemporarySourceTree : IDisposable
     public string SimulatorExecutablePath =>
         Path.Combine(_rootDirectory, "artifacts", "bin", "Ordo.Simulator", "release", "Ordo.Simulator");
 
-    /// <summary>Applies a patch, or takes it back. False when it does not fit.</summary>
+    /// <summary>Applies or reverts a patch. Returns false if it does not apply.</summary>
     public bool ApplyPatch(string patch, bool reverse = false) =>
         RunProgram("git", reverse ? ["apply", "-R", patch] : ["apply", patch], out _) == 0;
 
-    /// <summary>Builds the simulator; what went wrong otherwise.</summary>
+    /// <summary>Builds the simulator. Returns the build output on failure, or null on success.</summary>
     public string? BuildSimulator()
     {
         var exitCode = RunProgram(
@@ -49,7 +49,7 @@ internal sealed class TemporarySourceTree : IDisposable
         return exitCode == 0 ? null : output;
     }
 
-    /// <summary>Runs a program in the tree, and gives its exit code and what it wrote.</summary>
+    /// <summary>Runs a program in the tree, and returns its exit code and standard output.</summary>
     public int RunProgram(string program, IEnumerable<string> arguments, out string output)
     {
         var startInfo = new ProcessStartInfo(program, arguments)
@@ -60,7 +60,7 @@ internal sealed class TemporarySourceTree : IDisposable
             RedirectStandardError = true,
         };
         using var process = Process.Start(startInfo)
-            ?? throw new InvalidOperationException($"{program} does not start.");
+            ?? throw new InvalidOperationException($"Could not start {program}.");
         process.ErrorDataReceived += (_, _) => { };
         process.BeginErrorReadLine();
         output = process.StandardOutput.ReadToEnd();

@@ -1,6 +1,6 @@
 namespace Ordo.Simulator;
 
-/// <summary>Where the sources lie that this program was built from.</summary>
+/// <summary>Paths in the repository from which the simulator was built.</summary>
 internal static class RepositoryPaths
 {
     /// <summary>
@@ -8,7 +8,7 @@ internal static class RepositoryPaths
     /// </summary>
     public static string Root { get; } = FindRoot();
 
-    /// <summary>A folder for what is written, below <c>artifacts</c>.</summary>
+    /// <summary>Creates an output directory under <c>artifacts</c>, and returns its path.</summary>
     public static string CreateArtifactsDirectory(string name) =>
         Directory.CreateDirectory(Path.Combine(Root, "artifacts", name)).FullName;
 
@@ -22,7 +22,7 @@ internal static class RepositoryPaths
 
         return folder?.FullName
             ?? throw new DirectoryNotFoundException(
-                "The simulator does not lie within the repository it was built from."
+                $"No repository was found above {AppContext.BaseDirectory}. Run the simulator from a checkout."
             );
     }
 }

@@ -3,13 +3,13 @@ using Ordo.Simulation;
 
 namespace Ordo.Simulator;
 
-/// <summary>What all seeds of a run did together. Seeds report from several threads.</summary>
+/// <summary>The combined results of all seeds. Several threads may add results concurrently.</summary>
 internal sealed class RunTotals
 {
-    /// <summary>From so many seeds on, each kind of fault must have happened.</summary>
+    /// <summary>The number of seeds after which every fault kind must have occurred.</summary>
     private const int MinSeedsForCoverageCheck = 100;
 
-    /// <summary>Events without which a run shows too little.</summary>
+    /// <summary>The events that must occur for the coverage check to pass.</summary>
     public static readonly string[] RequiredNonZeroCounterNames =
     [
         nameof(SimulationCounters.RestartsFromSnapshot),
@@ -39,13 +39,11 @@ internal sealed class RunTotals
     private TimeSpan _simulatedTime;
     private TimeSpan _lastProgressReportAt;
 
-    /// <summary>How many seeds have ended.</summary>
     public int CompletedSeedCount { get; private set; }
 
-    /// <summary>How many of them broke a promise.</summary>
     public int FailedSeedCount { get; private set; }
 
-    /// <summary>How much time has passed in their worlds.</summary>
+    /// <summary>The total simulated time of all completed seeds.</summary>
     public TimeSpan SimulatedTime
     {
         get
@@ -57,13 +55,12 @@ internal sealed class RunTotals
         }
     }
 
-    /// <summary>How much time has passed here.</summary>
+    /// <summary>The elapsed real time.</summary>
     public TimeSpan Elapsed => _stopwatch.Elapsed;
 
     /// <summary>Simulated hours per real hour.</summary>
     public double SpeedupOverRealTime => SimulatedTime / Elapsed;
 
-    /// <summary>Takes the result of a seed.</summary>
     public void Add(SimulationResult run)
     {
         lock (_lock)
@@ -86,9 +83,7 @@ internal sealed class RunTotals
     }
 
     /// <summary>
-    /// The kinds of faults, and the events that the checkers need to see (INVARIANTS 11 asks for the reads), that
-    /// should
-    /// have happened by now and have not.
+    /// Returns the fault kinds and required events that have not occurred, once enough seeds have run.
     /// </summary>
     public IReadOnlyList<string> GetMissingCoverage() =>
         CompletedSeedCount < MinSeedsForCoverageCheck
@@ -102,7 +97,7 @@ internal sealed class RunTotals
                     .Select(counter => counter.Name),
             ];
 
-    /// <summary>Whether those who wait have heard nothing for a while; asking counts as telling them.</summary>
+    /// <summary>Returns whether a progress report is due, and if so restarts the interval.</summary>
     public bool TryClaimProgressReport()
     {
         lock (_lock)
@@ -113,11 +108,9 @@ internal sealed class RunTotals
         }
     }
 
-    /// <summary>One line for people who wait.</summary>
     public string FormatProgress() =>
         $"{CompletedSeedCount} seeds, {FailedSeedCount} failed, {SimulatedTime.TotalHours:F2} simulated hours, {SpeedupOverRealTime:F0} × real time";
 
-    /// <summary>Everything, as lines.</summary>
     public IEnumerable<string> FormatReport()
     {
         yield return "faults";

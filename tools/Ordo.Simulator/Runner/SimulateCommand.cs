@@ -3,14 +3,12 @@ using Ordo.Simulation;
 namespace Ordo.Simulator;
 
 /// <summary>
-/// Runs seeds on all cores, one world per thread, and shows totals. A seed that fails is run once more with its trace,
-/// which must fail in the same way: seed and commit are all that is needed.
+/// Runs seeds on all cores and prints the totals. A failed seed is replayed with tracing and must fail in the same way,
+/// because a run depends only on its seed and the code.
 /// </summary>
 internal static class SimulateCommand
 {
-    /// <summary>
-    /// Runs the command. 0: every promise was kept; 1: one was broken; 2: the command line cannot be read.
-    /// </summary>
+    /// <summary>Runs the command. Returns 0 on success, 1 if a check failed, and 2 for invalid arguments.</summary>
     public static int Run(string[] args)
     {
         if (SimulateOptions.TryParse(args, out var error) is not { } options)
@@ -62,7 +60,7 @@ internal static class SimulateCommand
 
         foreach (var kind in options.FaultThemeName is null ? totals.GetMissingCoverage() : [])
         {
-            output.WriteLine($"FAILED the fault '{kind}' never happened");
+            output.WriteLine($"FAILED the fault or event '{kind}' never happened");
         }
 
         return totals.FailedSeedCount > 0 || (options.FaultThemeName is null && totals.GetMissingCoverage().Count > 0)
@@ -97,7 +95,7 @@ internal static class SimulateCommand
         if (replay.EventCount != failed.EventCount || replay.Violation?.Message != failed.Violation!.Message)
         {
             lines.WriteLine(
-                $"  the replay was another run ({replay.EventCount} events, {replay.Violation?.Message ?? "no failure"}): the simulator is not deterministic"
+                $"  the replay differed ({replay.EventCount} events, {replay.Violation?.Message ?? "no failure"}): the simulator is not deterministic"
             );
         }
 

@@ -3,21 +3,19 @@ using Ordo.Simulation;
 
 namespace Ordo.Simulator;
 
-/// <summary>What <c>simulate</c> is asked to do.</summary>
+/// <summary>The options of the <c>simulate</c> command.</summary>
 internal sealed record SimulateOptions
 {
     private const int DefaultSeedCount = 200;
 
-    /// <summary>How many seeds at most.</summary>
     public int MaxSeeds { get; init; } = int.MaxValue;
 
-    /// <summary>How much simulated time at most.</summary>
     public TimeSpan MaxSimulatedTime { get; init; } = TimeSpan.MaxValue;
 
-    /// <summary>The first seed; the others follow it.</summary>
+    /// <summary>The first of the consecutive seeds to run.</summary>
     public ulong FirstSeed { get; init; }
 
-    /// <summary>The theme of all faults, if not each seed draws its own.</summary>
+    /// <summary>The fault theme for all seeds, or null to let each seed pick one.</summary>
     public string? FaultThemeName { get; init; }
 
     /// <summary>Whether every seed writes its trace.</summary>
@@ -26,7 +24,7 @@ internal sealed record SimulateOptions
     /// <summary>Whether the first violated invariant ends the run. A seed with too little coverage does not.</summary>
     public bool StopsAtFirstFailure { get; init; }
 
-    /// <summary>Reads the command line; null and one line on what is wrong when it cannot be read.</summary>
+    /// <summary>Parses the arguments. Returns null and a one-line error if they are invalid.</summary>
     public static SimulateOptions? TryParse(ReadOnlySpan<string> args, out string error)
     {
         int? seeds = null;
@@ -58,7 +56,7 @@ internal sealed record SimulateOptions
                     break;
                 default:
                     error =
-                        $"simulate: cannot take '{args[i]} {value}'. Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
+                        $"simulate: invalid argument '{args[i]} {value}'. Expected --seeds N, --seed S, --hours H, --trace, --stop-at-failure, "
                         + $"or --theme with one of: {string.Join(", ", FaultTheme.AllThemeNames)}.";
                     return null;
             }
@@ -67,9 +65,7 @@ internal sealed record SimulateOptions
         return options.WithDefaults(seeds, firstSeed);
     }
 
-    /// <summary>
-    /// One seed by itself is replayed with its trace; without a number of seeds or hours there are 200.
-    /// </summary>
+    /// <summary>Applies the defaults. A single seed is replayed with tracing. Without a limit, 200 seeds run.</summary>
     private SimulateOptions WithDefaults(int? seeds, ulong? firstSeed)
     {
         var isReplay = firstSeed is not null && seeds is null && MaxSimulatedTime == TimeSpan.MaxValue;

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Ordo.CommandLine.Tests.Commands;
 
-/// <summary>What the shared options take, and the one line with which they refuse the rest.</summary>
+/// <summary>Tests the accepted values and the error messages of the shared options.</summary>
 public sealed class CliOptionsTests
 {
     private readonly Option<long?> _numberOption = CliOptions.IntegerOption("--count", "How many.", 1, 100);

@@ -3,7 +3,6 @@ using System.CommandLine.Help;
 
 namespace Ordo.CommandLine.Tests.Commands;
 
-/// <summary>Help ends with lines that can be typed.</summary>
 public sealed class HelpWithExamplesActionTests
 {
     [Fact]

@@ -1,6 +1,6 @@
 namespace Ordo.CommandLine.Tests.Output;
 
-/// <summary>What a table looks like where no terminal draws it.</summary>
+/// <summary>Tests the table format that is used when the output is not a terminal.</summary>
 public sealed class TextTableTests
 {
     [Fact]

@@ -3,14 +3,15 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Checks;
 
 /// <summary>
-/// State Machine Safety and Leader Completeness (paper figure 3): what one member considers committed is on the disks
-/// of a majority at that moment, is the same for every other member, and is in the log of every later leader.
+/// Checks State Machine Safety and Leader Completeness (Raft paper, figure 3). When a member commits an entry, a quorum
+/// must already have it on disk. Every member must commit the same entry at that index, and every later leader must
+/// have it.
 /// </summary>
 internal sealed class CommitSafetyChecker : IStepObserver
 {
     private readonly List<(Term Term, Term CommitTerm)> _committedTermsByIndex = [default];
 
-    /// <summary>Everything up to here was committed somewhere at some time.</summary>
+    /// <summary>The highest index that any member has ever committed.</summary>
     public LogIndex HighestCommitIndex => new(_committedTermsByIndex.Count - 1);
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
@@ -35,13 +36,14 @@ internal sealed class CommitSafetyChecker : IStepObserver
         {
             Assert.True(
                 entry.Index <= machine.CommitIndex && entry.Index <= machine.FlushedIndex,
-                $"Entry {entry.Index} is delivered too early."
+                $"Entry {entry.Index} was applied before it was both committed and flushed."
             );
         }
     }
 
     /// <summary>
-    /// A leader holds whatever was committed in an earlier term, everybody what he himself says is committed.
+    /// Asserts that the member has the committed entry if its commit index covers the entry, or if it leads a later
+    /// term than the one in which the entry was committed.
     /// </summary>
     private void AssertHasCommittedEntry(RaftTestMember member, LogIndex index)
     {
@@ -60,8 +62,9 @@ internal sealed class CommitSafetyChecker : IStepObserver
     private void VerifyQuorumAndRecordCommit(RaftTestCluster cluster, RaftMachine machine, LogIndex index)
     {
         var term = machine.TermAt(index)
-            ?? throw new InvalidOperationException($"Entry {index} was committed and cut off unseen.");
-        var voters = machine.Membership.Voters.Select(id => cluster[id]).ToList(); // Of whoever says so: a leader counts them by its newest entry.
+            ?? throw new InvalidOperationException($"Entry {index} was compacted before its commit could be checked.");
+        // Use the committing member's configuration, because a leader counts by the latest one in its log.
+        var voters = machine.Membership.Voters.Select(id => cluster[id]).ToList();
         var replicaCount = voters.Count(m => m.Disk.HasEntryInLogOrSnapshot(index, term));
         Assert.True(
             2 * replicaCount > voters.Count,
@@ -79,8 +82,8 @@ internal sealed class CommitSafetyChecker : IStepObserver
     }
 
     /// <summary>
-    /// Whether the logs on disk would let the member win: then what it lacks is not committed, on however many disks it
-    /// is (figure 8).
+    /// Returns whether the candidate could win an election with the logs that are on disk. An entry that such a member
+    /// lacks can still be overwritten, even if a quorum stores it (Raft paper, figure 8).
     /// </summary>
     private static bool CouldBeElected(List<RaftTestMember> voters, RaftTestMember candidate)
     {

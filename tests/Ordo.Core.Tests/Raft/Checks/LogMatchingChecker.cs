@@ -5,8 +5,9 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Checks;
 
 /// <summary>
-/// Log Matching (paper figure 3): two logs with an entry of the same index and term are identical up to it. It holds by
-/// induction when an index and term ever stand for one command behind one predecessor only.
+/// Checks Log Matching (Raft paper, figure 3): two logs that have an entry with the same index and term are identical
+/// up to that entry. By induction, it is enough to check that an index and term always identify the same command and
+/// the same previous term.
 /// </summary>
 internal sealed class LogMatchingChecker : IStepObserver
 {
@@ -40,13 +41,13 @@ internal sealed class LogMatchingChecker : IStepObserver
         {
             Assert.True(
                 _seenEntriesByIndexAndTerm[(index, entry.Term)] == seen,
-                $"Entry {index} of term {entry.Term} stands for two things."
+                $"Entry {index} of term {entry.Term} has a different content or previous term than before."
             );
         }
 
         Assert.True(
             entry.Index == index && entry.Term >= seen.Item1,
-            $"Entry {index} of term {entry.Term} is out of place."
+            $"Entry {index} of term {entry.Term} has the wrong index, or a lower term than the previous entry."
         );
     }
 }

@@ -3,7 +3,7 @@ using Ordo.Raft.Tests.Cluster;
 
 namespace Ordo.Raft.Tests.Checks;
 
-/// <summary>A message leaves only when everything that it asserts is on the sender's disk.</summary>
+/// <summary>Checks that a member flushes a term, vote or entry before it sends a message that relies on it.</summary>
 internal sealed class PersistBeforeSendChecker : IStepObserver
 {
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
@@ -20,7 +20,8 @@ internal sealed class PersistBeforeSendChecker : IStepObserver
         var requiredTerm = message switch
         {
             PreVoteRequest => new Term(message.Term.Value - 1),
-            PreVoteReply { Granted: true } => default, // It repeats the term asked for and asserts nothing of its own.
+            // A granted pre-vote echoes the requested term, and does not rely on the sender's stored state.
+            PreVoteReply { Granted: true } => default,
             _ => message.Term,
         };
         Assert.True(
@@ -45,11 +46,11 @@ internal sealed class PersistBeforeSendChecker : IStepObserver
             ),
             _ => true,
         };
-        Assert.True(isPersisted, $"Member {member.Id} sends {message} before it is on its disk.");
+        Assert.True(isPersisted, $"Member {member.Id} sent {message} before it flushed the vote or the entries.");
     }
 
     /// <summary>
-    /// An acknowledgement says that the own log, up to there, is that of the term's leader, and flushed.
+    /// Returns whether the member's log is flushed and matches the leader's log up to the acknowledged index.
     /// </summary>
     private static bool HasPersistedUpTo(RaftTestMember member, RaftTestMember leader, Term term, LogIndex matchIndex)
     {

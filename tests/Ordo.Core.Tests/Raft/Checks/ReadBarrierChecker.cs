@@ -3,13 +3,13 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Checks;
 
 /// <summary>
-/// A barrier covers everything that any member knew to be committed when it was asked for (paper §8).
+/// Checks that a read barrier covers every entry that any member had committed when the barrier was requested (Raft
+/// paper, §8).
 /// </summary>
 internal sealed class ReadBarrierChecker(CommitSafetyChecker commitChecker) : IStepObserver
 {
     private readonly Dictionary<long, LogIndex> _commitIndexAtRequestByBarrierId = [];
 
-    /// <summary>How many barriers passed.</summary>
     public int CompletedBarrierCount { get; private set; }
 
     public void OnReadBarrierRequested(long barrierId) =>
@@ -21,11 +21,11 @@ internal sealed class ReadBarrierChecker(CommitSafetyChecker commitChecker) : IS
         {
             Assert.True(
                 _commitIndexAtRequestByBarrierId.Remove(barrierId, out var committed),
-                $"Barrier {barrierId} is answered twice or was never asked for."
+                $"Barrier {barrierId} completed, but it was not pending."
             );
             Assert.True(
                 index >= committed,
-                $"Barrier {barrierId} holds at {index}, but {committed} was committed when it was asked for."
+                $"Barrier {barrierId} completed at index {index}, but {committed} was committed before its request."
             );
             CompletedBarrierCount++;
         }
@@ -34,7 +34,7 @@ internal sealed class ReadBarrierChecker(CommitSafetyChecker commitChecker) : IS
         {
             Assert.True(
                 _commitIndexAtRequestByBarrierId.Remove(barrierId),
-                $"Barrier {barrierId} is answered twice or was never asked for."
+                $"Barrier {barrierId} failed, but it was not pending."
             );
         }
     }

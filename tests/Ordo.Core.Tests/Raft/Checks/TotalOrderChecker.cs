@@ -4,8 +4,8 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Checks;
 
 /// <summary>
-/// The promise to the state: every member's state is a beginning of one and the same order, also when it came as a
-/// snapshot.
+/// Checks that every member has applied a prefix of the same sequence of commands, including the commands that it
+/// received in a snapshot.
 /// </summary>
 internal sealed class TotalOrderChecker : IStepObserver
 {
@@ -15,7 +15,7 @@ internal sealed class TotalOrderChecker : IStepObserver
 
     public void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects)
     {
-        // The effects of this turn are applied after it; what stands here is the state as it was before.
+        // Observers run before the effects of a step are applied, so this checks the result of the previous step.
         if (_lastCheckedIndexByMember.TryGetValue(member.Id, out var before) && before == member.AppliedIndex)
         {
             return;
@@ -27,7 +27,8 @@ internal sealed class TotalOrderChecker : IStepObserver
         {
             Assert.True(
                 _longestAppliedCommandSequence[index] == member.AppliedCommands[index],
-                $"Member {member.Id} has {member.AppliedCommands[index]} at place {index}, others {_longestAppliedCommandSequence[index]}."
+                $"Member {member.Id} applied {member.AppliedCommands[index]} at position {index}, "
+                    + $"but {_longestAppliedCommandSequence[index]} was applied there before."
             );
         }
 
@@ -40,7 +41,7 @@ internal sealed class TotalOrderChecker : IStepObserver
         {
             Assert.True(
                 _commandCountByAppliedIndex[member.AppliedIndex] == member.AppliedCommands.Count,
-                $"Member {member.Id} counts otherwise at entry {member.AppliedIndex}."
+                $"Member {member.Id} has applied a different number of commands up to index {member.AppliedIndex}."
             );
         }
     }

@@ -3,9 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Raft.Tests.Cluster;
 
 /// <summary>
-/// What one member's disk holds: exactly the batches whose flush was completed, and the newest snapshot. It follows the
-/// contract of <see cref="PersistBatch"/>: a batch voids what earlier ones hold behind its
-/// <see cref="PersistBatch.PrevLogIndex"/>.
+/// Models a member's disk, which holds the flushed batches and the latest snapshot. As <see cref="PersistBatch"/>
+/// requires, a batch replaces all stored entries after its <see cref="PersistBatch.PrevLogIndex"/>.
 /// </summary>
 internal sealed class FakeRaftDisk
 {
@@ -19,7 +18,7 @@ internal sealed class FakeRaftDisk
 
     public LogIndex CommitIndex { get; private set; }
 
-    /// <summary>The newest durable snapshot; null before the first.</summary>
+    /// <summary>The latest durable snapshot, or null if no snapshot has been saved.</summary>
     public InMemorySnapshot? Snapshot { get; private set; }
 
     /// <summary>The index of the last entry, snapshot included.</summary>
@@ -27,7 +26,7 @@ internal sealed class FakeRaftDisk
 
     public LogIndex SnapshotIndex => Snapshot?.Index ?? default;
 
-    /// <summary>The end of the log that a restart would find: what an election compares (paper §5.4.1).</summary>
+    /// <summary>The last entry that a restart would recover. Elections compare it (Raft paper, §5.4.1).</summary>
     public (Term Term, LogIndex Index) LastTermAndIndex
     {
         get
@@ -52,7 +51,7 @@ internal sealed class FakeRaftDisk
         _termBeforeFirstEntry = snapshot?.Term ?? default;
     }
 
-    /// <summary>A batch is flushed.</summary>
+    /// <summary>Stores a batch durably.</summary>
     public void Persist(PersistBatch batch)
     {
         Term = batch.Term;
@@ -60,11 +59,10 @@ internal sealed class FakeRaftDisk
         CommitIndex = LogIndex.Max(CommitIndex, batch.CommitIndex);
         if (!BatchContinuesLog(batch))
         {
-            // An installed snapshot took the place of the log: what is on the disk before it belongs to another
-            // history, or ends earlier.
+            // An installed snapshot has replaced the log. The stored entries conflict with it or end before it.
             Assert.True(
                 batch.PrevLogIndex <= SnapshotIndex,
-                $"A batch behind {batch.PrevLogIndex} does not follow what is on the disk."
+                $"The batch after index {batch.PrevLogIndex} continues neither the stored log nor the snapshot."
             );
             _entries.Clear();
             _indexBeforeFirstEntry = batch.PrevLogIndex;
@@ -82,7 +80,7 @@ internal sealed class FakeRaftDisk
         }
     }
 
-    /// <summary>A snapshot is durable; the log stays as it is.</summary>
+    /// <summary>Stores a snapshot if it is newer than the current one. The log does not change.</summary>
     public void SaveSnapshot(InMemorySnapshot snapshot)
     {
         if (snapshot.Index > SnapshotIndex)
@@ -106,7 +104,7 @@ internal sealed class FakeRaftDisk
     }
 
     /// <summary>
-    /// The term of an entry that a restart would find, or null; what the snapshot covers counts as found.
+    /// Returns whether the log has an entry with this index and term, or the snapshot covers the index.
     /// </summary>
     public bool HasEntryInLogOrSnapshot(LogIndex index, Term term)
     {
@@ -119,7 +117,9 @@ internal sealed class FakeRaftDisk
         return position >= 0 && position < _entries.Count && _entries[position].Term == term;
     }
 
-    /// <summary>What a restart reads: entries count only if they follow the snapshot in the same history.</summary>
+    /// <summary>
+    /// Returns the state that a restart reads. Entries that do not continue from the snapshot are omitted.
+    /// </summary>
     public RaftRecoveredState Recover()
     {
         var snapshotTerm = Snapshot?.Term ?? default;

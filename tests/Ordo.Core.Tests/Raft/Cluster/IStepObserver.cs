@@ -1,16 +1,15 @@
 namespace Ordo.Raft.Tests.Cluster;
 
-/// <summary>Sees what every turn of every member did: checkers and the trace are such observers.</summary>
+/// <summary>Observes every step of every member. The checkers and the trace recorder implement it.</summary>
 internal interface IStepObserver
 {
     /// <summary>
-    /// The member's turn ended with these effects: its machine is already in the new state, its disk not yet.
+    /// Handles the end of a step. The Raft machine is in its new state, but the effects have not been carried out.
     /// </summary>
     void OnStepEnded(RaftTestCluster cluster, RaftTestMember member, RaftEffects effects);
 
-    /// <summary>A barrier is about to be asked for.</summary>
+    /// <summary>Handles a read barrier request, before the Raft machine receives it.</summary>
     void OnReadBarrierRequested(long barrierId) { }
 
-    /// <summary>A member restarted from its disk.</summary>
     void OnMemberRestarted(RaftTestMember member) { }
 }

@@ -4,12 +4,13 @@ using Ordo.Primitives;
 namespace Ordo.Raft.Tests.Cluster;
 
 /// <summary>
-/// Members and the network between them. Nothing happens by itself: whoever drives it decides which packet arrives,
-/// which flush ends, whose clock moves and who crashes.
+/// Models Raft members and the network between them. The caller triggers every event, such as the delivery of a packet,
+/// the completion of a flush, a clock tick or a crash.
 /// </summary>
 internal sealed class RaftTestCluster
 {
-    private const int SnapshotPartBytes = 12; // Of a snapshot, at each reading: whole pieces of the sizes in the traces.
+    // The size of each snapshot read. It is a multiple of every chunk size that the trace scripts set.
+    private const int SnapshotPartBytes = 12;
 
     private readonly HashSet<(MemberId From, MemberId To)> _cutLinks = [];
     private readonly IStepObserver[] _observers;
@@ -29,11 +30,11 @@ internal sealed class RaftTestCluster
     public IReadOnlyList<RaftTestMember> Members { get; }
 
     /// <summary>
-    /// Parts of snapshots wait for <see cref="RunSnapshotJobs"/>; otherwise they are read and written at once.
+    /// Whether snapshot reads and writes wait for <see cref="RunSnapshotJobs"/> instead of running immediately.
     /// </summary>
     public bool DeferSnapshotJobs { get; init; }
 
-    /// <summary>The packets under way, in the order in which they were sent.</summary>
+    /// <summary>The packets in flight, in the order in which they were sent.</summary>
     public List<Packet> InFlightPackets { get; } = [];
 
     public RaftTestMember this[MemberId id] => Members[id.Value - 1];
@@ -44,7 +45,7 @@ internal sealed class RaftTestCluster
 
     public void HealLinks() => _cutLinks.Clear();
 
-    /// <summary>A packet arrives, or is lost when its receiver is down.</summary>
+    /// <summary>Delivers a packet, or drops it if its receiver is down.</summary>
     public void DeliverPacket(Packet packet)
     {
         var member = this[packet.To];
@@ -68,7 +69,7 @@ internal sealed class RaftTestCluster
         return accepted;
     }
 
-    /// <summary>Offers another membership to a member.</summary>
+    /// <summary>Proposes a membership change, and returns whether the member accepted it.</summary>
     public bool TryChangeMembership(RaftTestMember member, Membership membership)
     {
         var command = new ByteWriter();
@@ -108,10 +109,10 @@ internal sealed class RaftTestCluster
         EndStep(member);
     }
 
-    /// <summary>The flush under way is done.</summary>
+    /// <summary>Completes the member's pending flush.</summary>
     public void CompleteFlush(RaftTestMember member)
     {
-        var batch = member.FlushingBatch ?? throw new InvalidOperationException($"Member {member.Id} flushes nothing.");
+        var batch = member.FlushingBatch ?? throw new InvalidOperationException($"Member {member.Id} is not flushing.");
         member.FlushingBatch = null;
         member.Disk.Persist(batch);
         member.RaftMachine.OnPersisted(batch.PersistId);
@@ -119,7 +120,7 @@ internal sealed class RaftTestCluster
     }
 
     /// <summary>
-    /// The snapshot received is durable and becomes the state, unless the state is already beyond it.
+    /// Saves a received snapshot, and installs it unless the member has already applied the entries that it covers.
     /// </summary>
     public bool CompleteSnapshotInstall(RaftTestMember member)
     {
@@ -139,7 +140,7 @@ internal sealed class RaftTestCluster
         return installed;
     }
 
-    /// <summary>There was no room for the snapshot received.</summary>
+    /// <summary>Reports that a received snapshot could not be saved because the disk is full.</summary>
     public void FailSnapshotInstall(RaftTestMember member)
     {
         var snapshot = member.PendingSnapshotInstalls.Dequeue();
@@ -147,7 +148,7 @@ internal sealed class RaftTestCluster
         EndStep(member);
     }
 
-    /// <summary>The disk does what is wanted with parts of snapshots, up to so many jobs.</summary>
+    /// <summary>Runs up to <paramref name="maxJobs"/> pending reads and writes of snapshot parts.</summary>
     public void RunSnapshotJobs(RaftTestMember member, int maxJobs = int.MaxValue)
     {
         for (; maxJobs > 0 && member.PendingSnapshotIoJobs.TryDequeue(out var job); maxJobs--)
@@ -157,14 +158,13 @@ internal sealed class RaftTestCluster
         }
     }
 
-    /// <summary>The disk of a member has no room, or has room again.</summary>
     public void SetHasFreeSpace(RaftTestMember member, bool hasFreeSpace)
     {
         member.RaftMachine.OnFreeSpaceChanged(hasFreeSpace, member.Now);
         EndStep(member);
     }
 
-    /// <summary>The snapshot that the machine wants is opened; nothing happens without one.</summary>
+    /// <summary>Opens the member's snapshot for a transfer. Does nothing if the member has no snapshot.</summary>
     public void OpenSnapshotForSending(RaftTestMember member)
     {
         if (member.Disk.Snapshot is { } snapshot)
@@ -176,7 +176,7 @@ internal sealed class RaftTestCluster
         }
     }
 
-    /// <summary>Makes the state durable as a snapshot and cuts memory and disk behind it.</summary>
+    /// <summary>Saves a snapshot of the applied state, and compacts the log in memory and on disk.</summary>
     public void SnapshotAndCompactLog(RaftTestMember member, int retainEntries)
     {
         if (
@@ -192,7 +192,7 @@ internal sealed class RaftTestCluster
         EndStep(member);
     }
 
-    /// <summary>The process ends. The flush under way is lost, or reached the disk without being reported.</summary>
+    /// <summary>Crashes a member. A pending flush is either lost, or reaches the disk without being reported.</summary>
     public void CrashMember(RaftTestMember member, bool flushSurvives)
     {
         if (flushSurvives && member.FlushingBatch is { } batch)

@@ -4,8 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Raft.Tests.Cluster;
 
 /// <summary>
-/// One member: a real <see cref="Raft.RaftMachine"/> with a model disk, a clock of its own and a state that is simply the
-/// list of commands delivered.
+/// Runs a real <see cref="Raft.RaftMachine"/> with a fake disk and its own clock. The member's state is the list of
+/// commands that it has applied.
 /// </summary>
 internal sealed class RaftTestMember(RaftOptions options)
 {
@@ -24,25 +24,24 @@ internal sealed class RaftTestMember(RaftOptions options)
 
     public Instant Now { get; set; }
 
-    /// <summary>The batch whose flush is under way.</summary>
+    /// <summary>The batch that is being flushed, or null if the disk is idle.</summary>
     public PersistBatch? FlushingBatch { get; set; }
 
     /// <summary>Parts of snapshots to be read or written.</summary>
     public Queue<Action> PendingSnapshotIoJobs { get; } = new();
 
-    /// <summary>What has come of the leader's snapshot.</summary>
+    /// <summary>The parts of the leader's snapshot that have arrived so far.</summary>
     public List<SnapshotPart> ReceivedSnapshotParts { get; } = [];
 
-    /// <summary>The snapshots that came whole, and are being made durable.</summary>
+    /// <summary>The snapshots that have arrived completely but are not durable yet.</summary>
     public Queue<InMemorySnapshot> PendingSnapshotInstalls { get; } = new();
 
-    /// <summary>The snapshot that is open for others.</summary>
     public InMemorySnapshot? SnapshotOpenForSending { get; set; }
 
-    /// <summary>The machine waits for its snapshot to be opened.</summary>
+    /// <summary>Whether the Raft machine is waiting for its snapshot to be opened.</summary>
     public bool ShouldOpenSnapshot { get; set; }
 
-    /// <summary>Who takes part, as far as the state covers it; null while nobody came or went.</summary>
+    /// <summary>The last applied membership, or null if no change has been applied.</summary>
     public Membership? AppliedMembership { get; private set; }
 
     /// <summary>The last entry that the state covers.</summary>
@@ -72,7 +71,7 @@ internal sealed class RaftTestMember(RaftOptions options)
 
     public void Stop() => _raftMachine = null;
 
-    /// <summary>Takes a part as a driver does, whatever the machine gives.</summary>
+    /// <summary>Stores a snapshot part. Offset 0 restarts the transfer, and out-of-order parts are ignored.</summary>
     public void ReceiveSnapshotPart(SnapshotPart part)
     {
         if (part.Offset == 0)
@@ -116,7 +115,8 @@ internal sealed class RaftTestMember(RaftOptions options)
     }
 
     /// <summary>
-    /// The state as bytes. Both ends name the author, so that pieces of two members' snapshots never pass for one.
+    /// Serializes the state. The bytes start and end with the member ID, so that a mix of chunks from two members'
+    /// snapshots is detected.
     /// </summary>
     public InMemorySnapshot CreateSnapshot(Term term) =>
         new(
@@ -142,7 +142,7 @@ internal sealed class RaftTestMember(RaftOptions options)
         var parts = Encoding.UTF8.GetString(snapshot.Bytes).Split('|');
         Assert.True(
             parts.Length is 3 or 4 && parts[0] == parts[^1],
-            "The snapshot is put together from two members' pieces."
+            "The snapshot combines chunks from two different members."
         );
         _appliedCommands.Clear();
         _appliedCommands.AddRange(parts[1].Split(' ', StringSplitOptions.RemoveEmptyEntries));
@@ -150,7 +150,7 @@ internal sealed class RaftTestMember(RaftOptions options)
         AppliedIndex = snapshot.Index;
     }
 
-    /// <summary>Who took part at the end of a snapshot; null when nobody had come or gone.</summary>
+    /// <summary>Returns the membership in a snapshot, or null if the snapshot covers no membership change.</summary>
     public static Membership? ReadSnapshotMembership(InMemorySnapshot snapshot) =>
         Encoding.UTF8.GetString(snapshot.Bytes).Split('|') is [_, _, var text, _]
             ? Membership.Read(Convert.FromHexString(text))

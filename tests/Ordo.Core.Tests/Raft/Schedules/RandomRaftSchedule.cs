@@ -5,13 +5,13 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Schedules;
 
 /// <summary>
-/// One random history of a cluster, fixed by its seed: which packet arrives, is lost, doubled or overtaken, which flush
-/// ends, who crashes and comes back with what its disk holds, who compacts, asks for a barrier or hands leadership
-/// over. Afterwards the faults stop and the cluster must get well.
+/// Runs a cluster through a random sequence of events that the seed determines. The events include lost, duplicated and
+/// reordered packets, flushes, crashes, compactions, reads and leadership transfers. The faults then stop, and the
+/// cluster must recover.
 /// </summary>
 internal sealed class RandomRaftSchedule
 {
-    /// <summary>More packets than this are under way only when nobody reads: the oldest are lost.</summary>
+    /// <summary>The capacity of the network. The oldest packets are dropped when it is exceeded.</summary>
     private const int MaxInFlightPackets = 300;
 
     private readonly SeededRandom _random;
@@ -92,7 +92,9 @@ internal sealed class RandomRaftSchedule
         _statistics.Increment("barrier passed", _barrierChecker.CompletedBarrierCount);
     }
 
-    /// <summary>Each protection is sometimes off, and limits are so small that they are reached.</summary>
+    /// <summary>
+    /// Creates options that randomly disable Raft extensions, with limits that are small enough to be reached.
+    /// </summary>
     private RaftOptions CreateRandomOptions(MemberId[] voters, bool canDisablePreVote) =>
         new()
         {
@@ -102,7 +104,9 @@ internal sealed class RandomRaftSchedule
             ElectionTimeoutMax = TimeSpan.FromMilliseconds(300),
             HeartbeatInterval = TimeSpan.FromMilliseconds(30),
             LeaderDisconnectElectionStagger = TimeSpan.FromMilliseconds(_random.NextBool(0.5) ? 20 : 0),
-            PreVote = !canDisablePreVote || _random.NextBool(0.6), // Where members go, those who do not know it would campaign for ever.
+            // Membership changes need pre-vote. Without it, a member that is unaware of its removal would keep
+            // disrupting the cluster.
+            PreVote = !canDisablePreVote || _random.NextBool(0.6),
             CheckQuorum = _random.NextBool(0.6),
             UseConflictHints = _random.NextBool(0.6),
             MaxAppendBytes = (int)_random.NextInRange(1, 200),
@@ -114,7 +118,7 @@ internal sealed class RandomRaftSchedule
         };
 
     /// <summary>
-    /// A seed leaves a kind of fault out, has it as usual, or much of it: so rare mixtures come up too.
+    /// Multiplies a weight by 0, 2 or 4, so that different seeds test different combinations of faults.
     /// </summary>
     private int RandomizeWeight(int weight) => weight * _random.Next(3) * 2;
 
@@ -151,7 +155,7 @@ internal sealed class RandomRaftSchedule
 
     private RaftTestMember? FindRandomLeader() => PickMember(m => m.RaftMachine.Role == RaftRole.Leader);
 
-    /// <summary>Mostly the oldest packet; sometimes any, so that it overtakes.</summary>
+    /// <summary>Picks the oldest packet most of the time, and otherwise a random one to reorder the packets.</summary>
     private int PickPacketIndex() => _random.NextBool(0.7) ? 0 : _random.Next(_cluster.InFlightPackets.Count);
 
     private void DeliverPacketOrAdvanceClocks()
@@ -205,7 +209,7 @@ internal sealed class RandomRaftSchedule
         }
     }
 
-    /// <summary>Time passes for one member only: for it, everybody else stood still.</summary>
+    /// <summary>Advances the clock of only one member, as if all other members had paused.</summary>
     private void JumpOneMemberClockForward()
     {
         if (PickMember(_ => true) is { } member)
@@ -231,7 +235,9 @@ internal sealed class RandomRaftSchedule
         }
     }
 
-    /// <summary>Who believes to lead is asked more often than others: it may be wrong.</summary>
+    /// <summary>
+    /// Requests a read barrier. Leaders are preferred, because a deposed leader could serve a stale read.
+    /// </summary>
     private void RequestReadBarrier()
     {
         if ((_random.NextBool(0.5) ? FindRandomLeader() : PickMember(_ => true)) is { } member)
@@ -341,7 +347,7 @@ internal sealed class RandomRaftSchedule
         }
     }
 
-    /// <summary>Somebody gets a vote, loses it, begins to learn or goes.</summary>
+    /// <summary>Proposes to add, promote, demote or remove a random member.</summary>
     private void ChangeMembership()
     {
         if (FindRandomLeader() is not { } leader)
@@ -361,7 +367,7 @@ internal sealed class RandomRaftSchedule
         }
     }
 
-    /// <summary>One link in one direction, or one member, often the leader, from all others.</summary>
+    /// <summary>Cuts one link in one direction, or isolates one member, which is often the leader.</summary>
     private void CutLinkOrIsolateMember()
     {
         if (_random.NextBool(0.3))
@@ -379,8 +385,8 @@ internal sealed class RandomRaftSchedule
     }
 
     /// <summary>
-    /// Without faults a leader comes, everything submitted then is delivered everywhere, and barriers hold, within ten
-    /// simulated seconds.
+    /// Stops all faults and asserts that the cluster recovers. Within ten simulated seconds, it must elect a leader and
+    /// apply a new command on every member. Read barriers must then complete.
     /// </summary>
     private void HealAndAssertRecovery()
     {
@@ -428,7 +434,8 @@ internal sealed class RandomRaftSchedule
         }
 
         Assert.Fail(
-            $"The cluster does not get well after the faults have stopped: {string.Join("; ", _cluster.Members.Select(DescribeMember))}"
+            "The cluster did not recover after the faults stopped: "
+                + string.Join("; ", _cluster.Members.Select(DescribeMember))
         );
     }
 
@@ -454,7 +461,7 @@ internal sealed class RandomRaftSchedule
         }
     }
 
-    /// <summary>The members of now, by what somebody knows who has the newest command.</summary>
+    /// <summary>Returns the current members, according to a member that has applied the last command.</summary>
     private IEnumerable<RaftTestMember> GetMembersInLatestMembership(string lastCommand) =>
         _cluster
             .Members.First(m => m.IsUp && m.AppliedCommands.Contains(lastCommand))
@@ -464,16 +471,16 @@ internal sealed class RandomRaftSchedule
         members[0].RaftMachine.Leader is { IsNone: false } leader && members.All(m => m.RaftMachine.Leader == leader);
 
     /// <summary>
-    /// Its operator stops whoever was removed, which would disturb the others for ever without pre-votes, and starts
-    /// whoever takes part.
+    /// Stops removed members and starts current ones, as an operator would. Without pre-vote, a removed member would
+    /// keep disrupting the cluster.
     /// </summary>
-    /// <returns>Whether there was anything to do.</returns>
+    /// <returns>Whether any member was started or stopped.</returns>
     private bool StartOrStopMembersToMatchMembership()
     {
         var newest = _cluster.Members.Where(m => m.IsUp).MaxBy(m => m.AppliedIndex)!;
         var members = (newest.AppliedMembership ?? new Membership(newest.Options.Voters))
             .AllMembers.Union(newest.RaftMachine.Membership.AllMembers)
-            .ToList(); // A change under way needs both.
+            .ToList(); // A pending change needs the members of both the old and the new configuration.
         var mismatched = _cluster.Members.Where(m => m.IsUp != members.Contains(m.Id)).ToList();
         foreach (var member in mismatched)
         {
@@ -505,7 +512,7 @@ internal sealed class RandomRaftSchedule
 
         Assert.True(
             _barrierChecker.CompletedBarrierCount >= completedBefore + members.Count,
-            "A barrier does not hold although there are no faults."
+            "A read barrier did not complete after the faults stopped."
         );
     }
 

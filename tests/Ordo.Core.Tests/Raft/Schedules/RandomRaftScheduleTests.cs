@@ -6,8 +6,8 @@ using Ordo.Raft.Tests.Traces;
 namespace Ordo.Raft.Tests.Schedules;
 
 /// <summary>
-/// Raft under thousands of random schedules, with every checker watching. <c>ORDO_SEED=n</c> replays one seed and
-/// prints its whole trace; <c>ORDO_SEEDS=n</c> runs that many instead of the usual number.
+/// Runs Raft under many random schedules with all checkers enabled. Set <c>ORDO_SEED=n</c> to replay one seed and print
+/// its trace, or <c>ORDO_SEEDS=n</c> to change the number of seeds.
 /// </summary>
 public sealed class RandomRaftScheduleTests
 {
@@ -66,7 +66,7 @@ public sealed class RandomRaftScheduleTests
         catch (Exception exception) when (exception is not OutOfMemoryException)
         {
             throw new InvalidOperationException(
-                $"Seed {seed} fails; ORDO_SEED={seed} prints its trace. {exception.Message}",
+                $"Seed {seed} failed. Set ORDO_SEED={seed} to print its trace. {exception.Message}",
                 exception
             );
         }

@@ -1,6 +1,6 @@
 namespace Ordo.Raft.Tests.Schedules;
 
-/// <summary>How often each kind of thing happened over all seeds: a kind that never fires proves nothing.</summary>
+/// <summary>Counts events across all seeds, so that a test can check that every kind of event occurred.</summary>
 internal sealed class ScheduleEventCounts
 {
     private readonly SortedDictionary<string, long> _countByEventKind = new(StringComparer.Ordinal);

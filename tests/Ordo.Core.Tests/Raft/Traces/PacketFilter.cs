@@ -4,8 +4,9 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// Picks packets by words: <c>1->2</c>, <c>1->*</c> or <c>*->2</c> for the link, the kind of message, <c>#2</c> for the
-/// second of those; no word means all.
+/// Selects packets by the arguments of a script command. An argument is a link (<c>1->2</c>, <c>1->*</c> or
+/// <c>*->2</c>), a message kind, or an ordinal such as <c>#2</c> for the second match. An empty filter selects all
+/// packets.
 /// </summary>
 internal sealed class PacketFilter
 {

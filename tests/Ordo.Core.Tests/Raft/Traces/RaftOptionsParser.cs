@@ -4,8 +4,8 @@ using Ordo.Primitives;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// The settings of <c>members</c>, written as <c>name=value</c>. Election time-outs are not random, so that a script
-/// says who campaigns.
+/// Parses the <c>name=value</c> settings of the <c>members</c> command. The election timeout is fixed by default, so
+/// that the script controls which member campaigns.
 /// </summary>
 internal static class RaftOptionsParser
 {
@@ -46,7 +46,7 @@ internal static class RaftOptionsParser
             "chunks" => options with { MaxInflightSnapshotChunks = ParseNumber(value) },
             "max-applied" => options with { MaxAppliedEntriesPerStep = ParseNumber(value) },
             "election-max" => options with { ElectionTimeoutMax = TimeSpan.FromMilliseconds(ParseNumber(value)) },
-            _ => throw new ArgumentException($"No setting `{name}`.", nameof(name)),
+            _ => throw new ArgumentException($"Unknown setting `{name}`.", nameof(name)),
         };
 
     private static int ParseNumber(string value) => int.Parse(value, CultureInfo.InvariantCulture);

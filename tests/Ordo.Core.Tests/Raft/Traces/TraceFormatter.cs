@@ -6,8 +6,8 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// How a trace writes things: an entry is <c>index.term:command</c>, the no-op of a term <c>index.term</c>, a place
-/// <c>index.term</c>.
+/// Formats values for a trace. An entry is written as <c>index.term:command</c>. A no-op entry or a log position is
+/// written as <c>index.term</c>.
 /// </summary>
 internal static class TraceFormatter
 {
@@ -41,7 +41,7 @@ internal static class TraceFormatter
 
     public static string Format(MemberId member) => member.IsNone ? "-" : member.ToString();
 
-    /// <summary>The first word is the kind by which a script picks messages.</summary>
+    /// <summary>Formats a message. The first word is the message kind, which scripts use in packet filters.</summary>
     public static string Format(RaftMessage message) =>
         message switch
         {
@@ -64,7 +64,7 @@ internal static class TraceFormatter
                 $"chunk t{m.Term} snapshot {m.LastIncludedIndex}.{m.LastIncludedTerm} bytes {m.Offset}+{m.Bytes.Length} of {m.TotalBytes}",
             SnapshotProgress m => $"progress t{m.Term} snapshot {m.LastIncludedIndex} next {m.NextOffset}",
             TimeoutNow m => $"timeout-now t{m.Term}",
-            _ => throw new ArgumentOutOfRangeException(nameof(message), message, "No text for this message."),
+            _ => throw new ArgumentOutOfRangeException(nameof(message), message, "Unknown message type."),
         };
 
     public static string Format(RaftTestMember member)

@@ -7,14 +7,14 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// Carries out the commands of a script on a cluster of real machines. Everything is explicit: a message arrives with
-/// <c>deliver</c>, a flush ends with <c>persist</c>, time passes with <c>tick</c>. The commands are listed in the
-/// README beside the scripts. The checkers watch every turn here too.
+/// Runs the commands of a script on real Raft machines, with all checkers enabled. The script triggers every event. For
+/// example, <c>deliver</c> delivers a message, <c>persist</c> completes a flush and <c>tick</c> advances a clock.
+/// Scripts/README.md lists all commands.
 /// </summary>
 internal sealed class TraceInterpreter
 {
     /// <summary>
-    /// How a line starts that no trace may hold: a checker, an invariant or a command of the script failed.
+    /// The prefix of a trace line that reports a failed checker, invariant or command. Such a line fails the test.
     /// </summary>
     public const string FailureLinePrefix = "FAILS";
 
@@ -76,7 +76,7 @@ internal sealed class TraceInterpreter
     }
 
     private RaftTestCluster Cluster =>
-        _cluster ?? throw new InvalidOperationException("A script starts with `members`.");
+        _cluster ?? throw new InvalidOperationException("A script must start with `members`.");
 
     public string RunCommandsAndGetTrace(IEnumerable<string> commands)
     {
@@ -106,7 +106,7 @@ internal sealed class TraceInterpreter
     {
         if (!_commandHandlers.TryGetValue(args[0], out var handler))
         {
-            throw new InvalidOperationException($"No command `{args[0]}`.");
+            throw new InvalidOperationException($"Unknown command `{args[0]}`.");
         }
 
         handler(args[1..]);
@@ -123,7 +123,7 @@ internal sealed class TraceInterpreter
         var matches = new PacketFilter(args).SelectPackets(Cluster.InFlightPackets);
         return matches.Count > 0
             ? matches
-            : throw new InvalidOperationException($"No packet `{string.Join(' ', args)}` is under way.");
+            : throw new InvalidOperationException($"No packet `{string.Join(' ', args)}` is in flight.");
     }
 
     private void CreateCluster(string[] args)
@@ -184,7 +184,7 @@ internal sealed class TraceInterpreter
     }
 
     /// <summary>
-    /// Time passes for a member that has no turn meanwhile: what arrives next comes before its timers.
+    /// Advances a member's clock without running a step, so that it handles the next message before its timers.
     /// </summary>
     private void AdvanceClockWithoutTick(string[] args)
     {
@@ -194,7 +194,7 @@ internal sealed class TraceInterpreter
         }
     }
 
-    /// <summary>The member's clock jumps to its next timer, which fires.</summary>
+    /// <summary>Advances a member's clock to its next timer, and fires that timer.</summary>
     private void FireNextTimer(string[] args)
     {
         var member = GetMemberFromArgument(args, 0);
@@ -203,8 +203,8 @@ internal sealed class TraceInterpreter
     }
 
     /// <summary>
-    /// Everybody's patience with the old leader ends, the member campaigns, and everything settles; only the outcome is
-    /// written.
+    /// Advances all clocks by an election timeout, makes the member campaign, and runs until the cluster is idle. Only
+    /// the member's final state is traced.
     /// </summary>
     private void ElectLeader(string[] args)
     {
@@ -315,7 +315,7 @@ internal sealed class TraceInterpreter
     }
 
     /// <summary>
-    /// Packets arrive in the order sent, then flushes, loads and installs end, until nothing is left; no time passes.
+    /// Delivers packets in order and completes disk work until nothing is pending. The clocks do not advance.
     /// </summary>
     private void RunUntilIdle()
     {
@@ -323,7 +323,7 @@ internal sealed class TraceInterpreter
         {
             if (steps > MaxStepsUntilIdle)
             {
-                throw new InvalidOperationException("It does not settle.");
+                throw new InvalidOperationException($"The cluster is still not idle after {MaxStepsUntilIdle} steps.");
             }
         }
     }

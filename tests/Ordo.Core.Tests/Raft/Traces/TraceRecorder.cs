@@ -5,7 +5,7 @@ using Ordo.Raft.Tests.Cluster;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// Writes down what every turn did, one line for each effect, in the order in which the driver has to carry them out.
+/// Records one line for each effect of each step, in the order in which a driver must carry out the effects.
 /// </summary>
 internal sealed class TraceRecorder : IStepObserver
 {
@@ -48,7 +48,7 @@ internal sealed class TraceRecorder : IStepObserver
 
     public void OnMemberRestarted(RaftTestMember member) => _lastRoleByMember.Remove(member.Id);
 
-    /// <summary>A new cluster: what members are is not known yet.</summary>
+    /// <summary>Clears the last known roles when a script creates a new cluster.</summary>
     public void ClearRecordedRoles() => _lastRoleByMember.Clear();
 
     public void Write(string line)
@@ -59,7 +59,7 @@ internal sealed class TraceRecorder : IStepObserver
         }
     }
 
-    /// <summary>What was written since the last call; <c>ok</c> for nothing.</summary>
+    /// <summary>Returns the text that was written since the last call, or <c>ok</c> if nothing was written.</summary>
     public string DrainText()
     {
         var text = _traceText.Length == 0 ? "ok\n" : _traceText.ToString();

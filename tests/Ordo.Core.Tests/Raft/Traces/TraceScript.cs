@@ -3,8 +3,8 @@ using System.Text;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// A script: blocks of comment lines, command lines, a line <c>----</c> and the trace expected from the commands, with
-/// an empty line between blocks.
+/// A script that consists of blocks separated by empty lines. Each block has comments, commands, a <c>----</c> line and
+/// the expected trace.
 /// </summary>
 internal sealed class TraceScript
 {
@@ -29,8 +29,8 @@ internal sealed class TraceScript
     }
 
     /// <summary>
-    /// Runs every block through <paramref name="run"/>, which turns one command into its trace. The result is the whole
-    /// script anew.
+    /// Passes the commands of each block to <paramref name="run"/>, and returns the script with the actual traces in
+    /// place of the expected ones.
     /// </summary>
     public string RunAndRenderWithActualTraces(Func<IEnumerable<string>, string> run)
     {

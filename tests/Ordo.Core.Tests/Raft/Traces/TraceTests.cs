@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Ordo.Raft.Tests.Traces;
 
 /// <summary>
-/// Every rule of Raft as a text: commands and the trace they must give. With <c>ORDO_REWRITE=1</c> in the environment
-/// the expected traces are written anew into the source tree, and the difference is what has to be reviewed.
+/// Tests each Raft rule with a script of commands and their expected trace. Set <c>ORDO_REWRITE=1</c> to regenerate the
+/// expected traces in the source tree, and then review the diff.
 /// </summary>
 public sealed class TraceTests
 {

@@ -3,10 +3,10 @@ using System.Diagnostics;
 
 namespace Ordo.Storage.Tests;
 
-/// <summary>Runs a program of the operating system to its end.</summary>
+/// <summary>Runs an external program and waits for it to exit.</summary>
 internal static class ExternalProgram
 {
-    /// <summary>The exit code; null when there is no such program here.</summary>
+    /// <summary>Returns the exit code, or null if the program could not be started.</summary>
     public static int? RunAndGetExitCode(string program, params string[] arguments)
     {
         try

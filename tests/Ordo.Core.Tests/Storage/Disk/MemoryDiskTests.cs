@@ -42,7 +42,7 @@ public sealed class MemoryDiskTests
             outcomes.Add(string.Join(' ', changes));
         }
 
-        // The write covers a half sector, a whole one and a half one: each may be there or not.
+        // The write touches three sectors, and each one is kept or lost independently.
         Assert.Equal(8, outcomes.Count);
         Assert.Contains("0", outcomes);
         Assert.Contains("0 256 1280", outcomes);

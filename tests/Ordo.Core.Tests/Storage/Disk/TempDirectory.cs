@@ -1,6 +1,6 @@
 namespace Ordo.Storage.Tests;
 
-/// <summary>A directory of the real disk that goes with the test.</summary>
+/// <summary>A temporary directory on the real disk that is deleted on disposal.</summary>
 internal sealed class TempDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("ordo-storage-").FullName;

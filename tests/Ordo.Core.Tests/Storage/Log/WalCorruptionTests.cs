@@ -163,7 +163,7 @@ public sealed class WalCorruptionTests
     [Fact]
     public void Detects_a_segment_replaced_by_a_stale_copy()
     {
-        // A whole segment put back from an older copy of the directory.
+        // Replace a whole segment with an earlier version that has fewer records.
         var staleSegment = WalTestHelpers.CreateDiskWithRecords(records: 20).ReadAllBytes(FirstSegmentFileName);
         var disk = WalTestHelpers.CreateDiskWithRecords(records: 100);
         disk.SetFileContent(FirstSegmentFileName, staleSegment);

@@ -3,8 +3,8 @@ using Ordo.Primitives;
 namespace Ordo.Storage.Tests;
 
 /// <summary>
-/// Random lives of a log with crashes at random moments, against the simplest model: everything flushed is there, in
-/// order; the record that was on its way may be; nothing else is.
+/// Runs random log operations with random crashes. Recovery must return all flushed records in order. It may also
+/// return the record that was being written, but no others.
 /// </summary>
 public sealed class WalCrashTests
 {
@@ -20,10 +20,10 @@ public sealed class WalCrashTests
     {
         private readonly MemoryDisk _disk = new();
 
-        /// <summary>The records that must be there: flushed and not released.</summary>
+        /// <summary>The records that must be recovered, because they were flushed and have not been released.</summary>
         private readonly SortedDictionary<ulong, byte[]> _flushedPayloadsByRecordNumber = [];
 
-        /// <summary>Where flushed records went, to know what a release frees.</summary>
+        /// <summary>The segment of each flushed record, which determines the records that a release removes.</summary>
         private readonly Dictionary<ulong, ulong> _segmentGenerationByRecord = [];
 
         private ulong _lastFlushedRecordNumber;
@@ -42,7 +42,7 @@ public sealed class WalCrashTests
                 }
                 catch (IOException)
                 {
-                    // The disk stopped in the middle of something.
+                    // The injected disk failure interrupted an operation.
                 }
 
                 SimulateKillOrPowerLoss();

@@ -90,7 +90,7 @@ public sealed class WalDiskFaultTests
             }
         }
 
-        Assert.Fail("The log never got to its end.");
+        Assert.Fail("The log did not flush all 200 records within 2,000 disk operations.");
     }
 
     private static ulong WriteUntilFailure(MemoryDisk disk, int records)
@@ -109,7 +109,7 @@ public sealed class WalDiskFaultTests
         }
         catch (IOException)
         {
-            // The moment has come.
+            // The injected disk failure occurred.
         }
 
         return flushed;

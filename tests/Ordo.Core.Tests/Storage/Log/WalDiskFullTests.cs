@@ -12,7 +12,7 @@ public sealed class WalDiskFullTests
         Assert.False(log.TryEnsureCapacity(40));
         Assert.Equal((4096 - 64 - 256) / 72, written);
 
-        // The reserve takes what a member needs to go on, until it is at its end too.
+        // Writes that may use the reserve succeed until the reserve is also full.
         while (log.TryEnsureCapacity(40, useReserve: true))
         {
             WalTestHelpers.WriteAndFlushRecord(log, new byte[40]);
@@ -61,7 +61,7 @@ public sealed class WalDiskFullTests
     [Fact]
     public void Spare_segment_that_does_not_fit_is_deleted()
     {
-        // Somebody else takes the space between the question for free bytes and the write.
+        // Another process uses up the space between the free space check and the write.
         var disk = new MemoryDisk();
         using var log = WalTestHelpers.OpenLog(disk, new WalOptions());
         Assert.Equal(SpareSegmentState.Preallocating, log.PreallocateSpareSegmentChunk());

@@ -3,7 +3,10 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage.Tests;
 
-/// <summary>Whatever stands in the files: a start gives records that were once written, or one typed error.</summary>
+/// <summary>
+/// Tests that recovery from arbitrary file contents either returns records that were written or throws a typed
+/// exception.
+/// </summary>
 public sealed class WalFuzzTests
 {
     private static readonly byte[][] ValidSegmentContents = CreateValidSegmentContents();

@@ -1,6 +1,6 @@
 namespace Ordo.Storage.Tests;
 
-/// <summary>A running log reads again what it has written, and gives up a segment that has lost something.</summary>
+/// <summary>Tests that an open log verifies its files, and stops using a corrupt segment.</summary>
 public sealed class WalScrubTests
 {
     private const string FirstSegmentFileName = "wal-0000000000000001.log";
@@ -72,7 +72,8 @@ public sealed class WalScrubTests
                 while (scrub.MoveNext()) { }
             })
         );
-        Assert.DoesNotContain(FirstSegmentFileName, disk.ListFiles()); // By which its reader knows that nothing is wrong.
+        // The file no longer exists, which is how the caller distinguishes this failure from corruption.
+        Assert.DoesNotContain(FirstSegmentFileName, disk.ListFiles());
     }
 
     [Fact]
@@ -83,7 +84,8 @@ public sealed class WalScrubTests
         WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(1));
         log.MarkSegmentCorrupt(FirstSegmentFileName);
         Assert.True(log.IsActiveSegmentCorrupt);
-        Assert.Equal(1UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(2)).SegmentGeneration); // No other one is ready.
+        // The log keeps using the corrupt segment until a spare segment is ready.
+        Assert.Equal(1UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(2)).SegmentGeneration);
         while (log.PreallocateSpareSegmentChunk() != SpareSegmentState.Ready) { }
 
         Assert.Equal(2UL, WalTestHelpers.WriteAndFlushRecord(log, WalTestHelpers.CreatePayload(3)).SegmentGeneration);

@@ -2,7 +2,7 @@ using Ordo.Primitives;
 
 namespace Ordo.Storage.Tests;
 
-/// <summary>A small log of a test member: opening, records that can be told apart, and where their bytes are.</summary>
+/// <summary>Helpers that create, recover and inspect small write-ahead logs.</summary>
 internal static class WalTestHelpers
 {
     public static readonly StorageIdentity SampleStorageIdentity = new(
@@ -49,7 +49,7 @@ internal static class WalTestHelpers
         return position;
     }
 
-    /// <summary>A payload that only this record has, and whose every byte counts.</summary>
+    /// <summary>Creates a pseudorandom payload that the record number determines.</summary>
     public static byte[] CreatePayload(ulong number, int length = 40)
     {
         var random = new SeededRandom(number);
@@ -63,7 +63,7 @@ internal static class WalTestHelpers
         return bytes;
     }
 
-    /// <summary>A log of that many records, each as <see cref="CreatePayload"/> makes it.</summary>
+    /// <summary>Creates a disk with a log whose payloads come from <see cref="CreatePayload"/>.</summary>
     public static MemoryDisk CreateDiskWithRecords(int records, int payloadBytes = 40, WalOptions? options = null)
     {
         var disk = new MemoryDisk();

@@ -199,8 +199,8 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Stale_records_in_a_reused_segment_are_not_recovered()
     {
-        // Equal records at equal offsets: the stale ones behind the newest record differ in nothing but the generation
-        // they were written in.
+        // All records have the same size and payload, so the stale records in a reused segment are at the exact offsets
+        // where recovery looks for the next record.
         var disk = new MemoryDisk();
         var written = 0UL;
         for (var run = 0; run < 300; run++)
@@ -222,7 +222,7 @@ public sealed class WriteAheadLogTests
     [Fact]
     public void Generation_in_the_checksum_invalidates_stale_records()
     {
-        // The worst case: the new use of the segment starts with the very record number that the old one started with.
+        // In the worst case, the reused segment starts with the same record number as before.
         var staleSegment = WalTestHelpers.CreateDiskWithRecords(records: 20).ReadAllBytes("wal-0000000000000001.log");
         foreach (var (generation, records) in new[] { (1UL, 20), (2UL, 0) })
         {

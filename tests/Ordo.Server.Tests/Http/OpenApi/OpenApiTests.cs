@@ -32,11 +32,12 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
                 operationIds.Add((string)operation!["operationId"]!);
                 Assert.NotEmpty((string)operation["summary"]!);
                 Assert.Equal(GetExpectedTag(path), (string?)Assert.Single(operation["tags"]!.AsArray()));
+                // Every API route can return 400, except for the cluster status, which does not validate requests.
                 Assert.True(
                     operation["responses"]!["400"] is not null
                         == (path.StartsWith("/v1/", StringComparison.Ordinal) && path != "/v1/cluster"),
                     path
-                ); // The cluster answers always.
+                );
                 Assert.Contains(operation["responses"]!.AsObject(), response => response.Key.StartsWith('2'));
                 var pathParameters = operation["parameters"]
                     ?.AsArray()
@@ -100,7 +101,7 @@ public sealed class OpenApiTests(SingleMemberFixture member) : IClassFixture<Sin
         Assert.True(result.ExitCode == 0, string.Join('\n', [.. result.OutputLines, .. result.ErrorLines]));
     }
 
-    /// <summary>The first word of a path behind its version is what it is about.</summary>
+    /// <summary>Returns the first path segment after the optional version prefix.</summary>
     private static string GetExpectedTag(string path) =>
         path.Split('/') is [_, "v1", var first, ..] ? first : path.Split('/')[1];
 

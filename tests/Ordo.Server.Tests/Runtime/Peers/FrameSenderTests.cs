@@ -8,8 +8,7 @@ using Ordo.Server.Runtime;
 namespace Ordo.Server.Tests.Runtime;
 
 /// <summary>
-/// Sending over real sockets: nothing is lost, doubled or reordered while the connection lives, and nothing is under
-/// way when it is given up.
+/// Messages arrive once and in order while the socket is open, and no send remains in progress after it is closed.
 /// </summary>
 public sealed class FrameSenderTests : IDisposable
 {
@@ -43,7 +42,7 @@ public sealed class FrameSenderTests : IDisposable
         var sender = new FrameSender(new NetworkStream(_senderSocket), _metrics, _connectionClosedTokenSource);
         for (var i = 0; i < messageCount; i++)
         {
-            sender.Enqueue(CreateMessage(i)); // 400 messages of 20 kB: far more than sockets hold, while nobody reads.
+            sender.Enqueue(CreateMessage(i)); // The 400 messages of 20 KB far exceed the socket buffers.
             sender.Flush();
         }
 

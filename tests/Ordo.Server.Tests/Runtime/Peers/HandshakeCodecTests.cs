@@ -4,7 +4,7 @@ using Ordo.Replication.Wire;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>Greetings between members of different versions.</summary>
+/// <summary>Tests the encoding of handshakes and the check of the protocol version.</summary>
 public sealed class HandshakeCodecTests
 {
     private static readonly Handshake SampleHandshake = new(

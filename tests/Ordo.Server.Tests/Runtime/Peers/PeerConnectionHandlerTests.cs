@@ -12,7 +12,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>What the peer port does with connections, over pipes in memory.</summary>
+/// <summary>Tests the handling of inbound peer connections over in-memory pipes.</summary>
 public sealed class PeerConnectionHandlerTests : IDisposable
 {
     private static readonly MemberId LocalMemberId = new(1);
@@ -77,9 +77,10 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         {
             Assert.True(
                 Stopwatch.GetElapsedTime(startedAt) < MemberInputRecorder.DefaultWaitTimeout,
-                "The connection stays."
+                "The idle connection was not closed."
             );
-            _timeProvider.Advance(TimeSpan.FromSeconds(11)); // Again, if the wait for more had not begun yet.
+            // Advance repeatedly, because the handler may not have started its idle timer yet.
+            _timeProvider.Advance(TimeSpan.FromSeconds(11));
             await Task.Yield();
         }
 
@@ -129,7 +130,7 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         );
     }
 
-    /// <summary>A connection on which both sides have greeted.</summary>
+    /// <summary>Opens a connection and completes the handshake.</summary>
     private async Task<InMemoryConnection> ConnectAndHandshakeAsync()
     {
         var connection = new InMemoryConnection(_handler);
@@ -145,14 +146,15 @@ public sealed class PeerConnectionHandlerTests : IDisposable
         );
         Assert.Equal(LocalMemberId, HandshakeCodec.Read(response.Payload).Handshake!.From);
         await connection.SendToHandlerAsync(writer => PeerFrameCodec.Write(writer, SampleMemberStatusMessage));
+        // Once the message arrives, the handler has registered this connection as the newest one.
         await _fakePeerHost
             .ReceivedMessages.Reader.ReadAsync(TestContext.Current.CancellationToken)
             .AsTask()
-            .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken); // It is the newest by now.
+            .WaitAsync(MemberInputRecorder.DefaultWaitTimeout, TestContext.Current.CancellationToken);
         return connection;
     }
 
-    /// <summary>A connection of the peer port, with her end of it.</summary>
+    /// <summary>An inbound connection on which the test acts as the peer.</summary>
     private sealed class InMemoryConnection
     {
         public InMemoryConnection(PeerConnectionHandler handler)

@@ -6,7 +6,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>How a member connects to a peer.</summary>
+/// <summary>Tests outbound peer connections.</summary>
 public sealed class PeerLinkTests : IDisposable
 {
     private static readonly MemberId PeerMemberId = new(2);

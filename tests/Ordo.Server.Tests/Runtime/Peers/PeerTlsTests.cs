@@ -8,7 +8,7 @@ using Ordo.Server.Runtime;
 
 namespace Ordo.Server.Tests.Runtime;
 
-/// <summary>Members show each other certificates of one authority.</summary>
+/// <summary>Members authenticate each other with certificates from the same CA.</summary>
 public sealed class PeerTlsTests
 {
     private const string ServerHostName = "ordo2";
@@ -91,7 +91,9 @@ public sealed class PeerTlsTests
         );
     }
 
-    /// <summary>One member dials another. Gives why it does not go on, and whether the other one lets it in.</summary>
+    /// <summary>
+    /// Connects two members. Returns the dialer's error, if any, and whether the acceptor completed the handshake.
+    /// </summary>
     private static async Task<(string? Error, bool IsAccepted)> PerformMutualTlsHandshakeAsync(
         MemberCertificates acceptor,
         MemberCertificates dialer,
