@@ -29,6 +29,10 @@ public sealed class ClusterSimulationTests
     public void Cluster_with_a_hung_disk_serves_again_after_a_slow_snapshot_transfer() =>
         SimulateSeedsAndAssertSuccess(firstSeed: 1189179790, count: 1);
 
+    [Fact]
+    public void Paused_member_may_report_ready_until_it_receives_the_shutdown_signal() =>
+        SimulateSeedsAndAssertSuccess(firstSeed: 1165159109, count: 1);
+
     private static void SimulateSeedsAndAssertSuccess(ulong firstSeed, int count)
     {
         using var output = new StringWriter();

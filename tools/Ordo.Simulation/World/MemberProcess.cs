@@ -59,6 +59,7 @@ internal sealed class MemberProcess
     /// <summary>The member, once the life cycle has started it.</summary>
     public Member? Member { get; private set; }
 
+    /// <summary>Whether the process has received SIGTERM. A paused process receives it after it resumes.</summary>
     public bool IsShutdownRequested => _onShutDown is not null;
 
     /// <summary>Whether the member takes no more steps, although the process may still exist.</summary>
@@ -102,11 +103,12 @@ internal sealed class MemberProcess
 
     /// <summary>Shuts down gracefully, as after SIGTERM.</summary>
     /// <param name="onShutDown">Runs when the process has exited, unless it crashes first.</param>
-    public void BeginShutdown(Action onShutDown)
-    {
-        _onShutDown += onShutDown;
-        RunOrDeferWhilePaused(() => UpdateLifecycle(Lifecycle.BeginShutdown));
-    }
+    public void BeginShutdown(Action onShutDown) =>
+        RunOrDeferWhilePaused(() =>
+        {
+            _onShutDown += onShutDown;
+            UpdateLifecycle(Lifecycle.BeginShutdown);
+        });
 
     public Handshake CreateOutgoingHandshake(MemberId peer) =>
         Lifecycle.CreateHandshake(peer) with
