@@ -5,7 +5,7 @@
 #       static_configs: [{ targets: ["10.0.0.1:7410", "10.0.0.2:7410", "10.0.0.3:7410"] }]
 #   rule_files: [alerts.yml]
 #
-# `page` wakes somebody: requests fail, or one more fault stops the cluster. `ticket` can wait until the morning. What to do stands in docs/OPERATIONS.md, "When something is wrong".
+# `page` wakes somebody: requests fail, or one more fault stops the cluster. `ticket` can wait until the morning. What to do stands in docs/guides/operations.md, "When something is wrong".
 groups:
   - name: ordo
     rules:

@@ -16,7 +16,7 @@ data:
       "listen": "*",
       // The names by which HTTP clients reach the members. Add others, such as ordo.NAMESPACE or an ingress.
       "http": { "allowedHosts": "ordo, ordo-members, *.svc, *.svc.cluster.local" },
-      // For a network where you trust everybody. docs/SECURITY.md has TLS and users; then probes need `scheme: HTTPS`.
+      // For a network where you trust everybody. docs/guides/security.md has TLS and users; then probes need `scheme: HTTPS`.
       "insecure": true
     }
 ---
@@ -107,7 +107,7 @@ spec:
             failureThreshold: 6
           resources:
             # The quotas follow from the memory limit. With 2Gi they are 144 MiB for topics and 180 MiB for everything
-            # else (see "Memory and quotas" in docs/OPERATIONS.md).
+            # else (see "Memory and quotas" in docs/guides/operations.md).
             requests: { cpu: 500m, memory: 2Gi }
             limits: { memory: 2Gi }
           securityContext:

@@ -214,7 +214,7 @@ public sealed partial class RaftMachine
         {
             throw new RaftInvariantException(
                 $"Entry {index} is ordered for ever, and member {leader} leads with another one in its place: members were set back to older copies of their directories, and ids were given twice. "
-                    + "See docs/OPERATIONS.md, \"Never restore a directory\"."
+                    + "See docs/guides/operations.md, \"Never restore a directory\"."
             );
         }
     }

@@ -444,7 +444,7 @@ public sealed partial class RaftMachine
         {
             throw new RaftInvariantException(
                 $"Index {index} is committed and was acknowledged here, but the log ends at {_log.LastIndex}: this disk has lost it. "
-                    + "Keep this member stopped and its directory aside; the others go on without it (docs/GUARANTEES.md)."
+                    + "Keep this member stopped and its directory aside; the others go on without it (docs/reference/guarantees.md)."
             );
         }
 

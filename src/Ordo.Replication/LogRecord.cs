@@ -25,7 +25,7 @@ public sealed record LogRecord(PersistBatch PersistBatch, ulong Incarnation, Mem
                 },
             };
 
-    /// <summary>Appends the record to a writer (docs/FORMATS.md, "Log record").</summary>
+    /// <summary>Appends the record to a writer (docs/internals/formats.md, "Log record").</summary>
     public void Write(ByteWriter writer)
     {
         writer.WriteVarInt64(PersistBatch.Term.Value);

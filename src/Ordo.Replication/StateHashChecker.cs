@@ -89,7 +89,7 @@ internal sealed class StateHashChecker
                 $"After entry {localIndex}, the state of this member differs from that of member {peers}, "
                     + "and no quorum is known to agree with it. Restart this member to recover from its snapshot and log. "
                     + "If the error recurs, the members' logs have diverged. "
-                    + "See \"Never restore a directory\" in docs/OPERATIONS.md."
+                    + "See \"Never restore a directory\" in docs/guides/operations.md."
             );
         }
     }

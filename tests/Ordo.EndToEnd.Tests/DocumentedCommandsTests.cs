@@ -17,10 +17,10 @@ public sealed partial class DocumentedCommandsTests
     /// </summary>
     public static TheoryData<string> MarkdownPagePaths =>
         [
-            "README.md docs/CLI.md docs/NUMBERS.md",
+            "README.md docs/getting-started/command-line.md docs/guides/document-numbers.md",
             "CONTRIBUTING.md",
             .. Directory
-                .GetFiles(Path.Combine(Repository.Root, "docs", "migration"), "*.md")
+                .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "migration"), "*.md")
                 .Select(page => Path.GetRelativePath(Repository.Root, page)),
         ];
 
@@ -71,7 +71,7 @@ public sealed partial class DocumentedCommandsTests
     [InlineData($"{BenchmarksCommandPrefix} numbers")]
     public async Task Documented_benchmark_commands_run_with_shortened_durations(string commandPrefix)
     {
-        var commands = ReadShellBlocks("docs/BENCHMARKS.md").SelectMany(block => block.Commands);
+        var commands = ReadShellBlocks("docs/reference/benchmarks.md").SelectMany(block => block.Commands);
         var command = Assert.Single(commands, command =>
             command.StartsWith($"{commandPrefix} ", StringComparison.Ordinal)
         );

@@ -2,7 +2,7 @@ using Ordo.EndToEnd.Tests.MultiHost;
 
 namespace Ordo.EndToEnd.Tests;
 
-/// <summary>Runs the runbooks in docs/operations in sequence on three simulated hosts.</summary>
+/// <summary>Runs the runbooks in docs/guides/runbooks in sequence on three simulated hosts.</summary>
 [Tier(TestTier.All)]
 public sealed class RunbookTests
 {
@@ -39,7 +39,7 @@ public sealed class RunbookTests
         }
 
         var pages = Directory
-            .GetFiles(Path.Combine(Repository.Root, "docs", "operations"))
+            .GetFiles(Path.Combine(Repository.Root, "docs", "guides", "runbooks"))
             .Select(Path.GetFileNameWithoutExtension);
         Assert.Equal(
             remainingRunbooks.Append("three-machines").Order(StringComparer.Ordinal),

@@ -9,6 +9,6 @@ return args switch
 
 static int PrintUsage()
 {
-    Console.Error.WriteLine("Ordo.Simulator: expected `simulate` or `injected-bugs`. See docs/SIMULATOR.md.");
+    Console.Error.WriteLine("Ordo.Simulator: expected `simulate` or `injected-bugs`. See docs/internals/simulator.md.");
     return 2;
 }

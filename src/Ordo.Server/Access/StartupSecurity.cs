@@ -43,7 +43,7 @@ internal static partial class StartupSecurity
         {
             throw new ServerStartException(
                 $"{warning} Set {SettingKeys.TlsCertificate}, {SettingKeys.TlsKey}, {SettingKeys.TlsCa} and "
-                    + $"{SettingKeys.AdminToken} for a new cluster (docs/SECURITY.md), or start it with --insecure."
+                    + $"{SettingKeys.AdminToken} for a new cluster (docs/guides/security.md), or start it with --insecure."
             );
         }
 
@@ -68,6 +68,6 @@ internal static partial class StartupSecurity
         }
     }
 
-    [LoggerMessage(EventId = 30, Level = LogLevel.Warning, Message = "{Warning} See docs/SECURITY.md.")]
+    [LoggerMessage(EventId = 30, Level = LogLevel.Warning, Message = "{Warning} See docs/guides/security.md.")]
     private static partial void LogInsecureListener(ILogger log, string warning);
 }

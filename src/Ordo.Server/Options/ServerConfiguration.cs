@@ -135,7 +135,7 @@ internal sealed class ServerConfiguration
         catch (Exception failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
         {
             throw new ConfigurationException(
-                $"There is no file '{path}'. `ordo up` creates one, and docs/OPERATIONS.md describes the format."
+                $"There is no file '{path}'. `ordo up` creates one, and docs/guides/operations.md describes the format."
             );
         }
         catch (Exception failure)

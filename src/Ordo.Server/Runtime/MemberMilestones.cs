@@ -85,7 +85,7 @@ internal sealed class MemberMilestones
         {
             OutOfMemoryException =>
                 "The member ran out of memory. Give it at least as much as the members had when the state was "
-                    + "written. See 'Memory and quotas' in docs/OPERATIONS.md.",
+                    + "written. See 'Memory and quotas' in docs/guides/operations.md.",
             RaftInvariantException
             or MemberInvariantException
             or StorageException

@@ -7,7 +7,7 @@ public static class OwnerOnlyFiles
     private const UnixFileMode OwnerReadWriteMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode OwnerReadWriteExecuteMode = OwnerReadWriteMode | UnixFileMode.UserExecute;
 
-    /// <summary>The files of a data directory that docs/FORMATS.md describes.</summary>
+    /// <summary>The files of a data directory that docs/internals/formats.md describes.</summary>
     private static readonly string[] DataFilePatterns =
     [
         "member",

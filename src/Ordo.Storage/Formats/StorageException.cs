@@ -15,7 +15,7 @@ public abstract class StorageException : Exception
 public abstract class CorruptFileException : StorageException
 {
     private const string RecoveryAdvice =
-        "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/OPERATIONS.md.";
+        "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/guides/operations.md.";
 
     private protected CorruptFileException(string file, long offset, string reason)
         : base(file, $"'{file}' is damaged at offset {offset}: {reason}. {RecoveryAdvice}")

@@ -3,7 +3,7 @@ using Ordo.Primitives;
 namespace Ordo.Storage;
 
 /// <summary>
-/// The write-ahead log of one member: records of opaque bytes, each made durable by one flush (docs/FORMATS.md).
+/// The write-ahead log of one member: records of opaque bytes, each made durable by one flush (docs/internals/formats.md).
 /// </summary>
 /// <remarks>
 /// <para>

@@ -1,7 +1,7 @@
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Builds each program of docs/CLIENTS.md once, in its own directory and with the documented commands.
+/// Builds each program of docs/guides/clients.md once, in its own directory and with the documented commands.
 /// </summary>
 public sealed class ClientProgramsFixture : IDisposable
 {
@@ -43,7 +43,7 @@ public sealed class ClientProgramsFixture : IDisposable
         File.CreateSymbolicLink(Path.Combine(folder.Path, "proto"), Path.Combine(Repository.Root, "proto"));
         foreach (var file in section.SourceFilePaths)
         {
-            File.Copy(Path.Combine(Repository.Root, "docs", file), Path.Combine(folder.Path, Path.GetFileName(file)));
+            File.Copy(Path.Combine(Repository.Root, "docs", "guides", file), Path.Combine(folder.Path, Path.GetFileName(file)));
         }
 
         foreach (var command in section.ShellCommands.SkipLast(1))

@@ -3,11 +3,11 @@ using System.Text.RegularExpressions;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Parses docs/CLIENTS.md. Each language's section contains a program, the commands that run it, and its output.
+/// Parses docs/guides/clients.md. Each language's section contains a program, the commands that run it, and its output.
 /// </summary>
 internal static partial class ClientsDocPage
 {
-    public static string MarkdownFilePath { get; } = System.IO.Path.Combine(Repository.Root, "docs", "CLIENTS.md");
+    public static string MarkdownFilePath { get; } = System.IO.Path.Combine(Repository.Root, "docs", "guides", "clients.md");
 
     /// <summary>The sections whose programs request IDs.</summary>
     public static IReadOnlyList<LanguageSection> SequenceExampleSections { get; } =
@@ -36,7 +36,7 @@ internal static partial class ClientsDocPage
         section.Language.StartsWith("Messages", StringComparison.Ordinal);
 
     private static string ReadSourceFile(string name) =>
-        File.ReadAllText(System.IO.Path.Combine(Repository.Root, "docs", name));
+        File.ReadAllText(System.IO.Path.Combine(Repository.Root, "docs", "guides", name));
 
     private static IEnumerable<LanguageSection> ParseSections() =>
         from Match sectionMatch in SectionRegex().Matches(ReadActualAndExpectedText().Actual)

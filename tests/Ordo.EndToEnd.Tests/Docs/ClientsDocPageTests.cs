@@ -8,7 +8,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Runs the programs of docs/CLIENTS.md with the documented commands, including during member failures.
+/// Runs the programs of docs/guides/clients.md with the documented commands, including during member failures.
 /// </summary>
 public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClassFixture<ClientProgramsFixture>
 {
@@ -35,7 +35,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
             Assert.Equal(expected, actual);
         }
 
-        var docs = Path.Combine(Repository.Root, "docs");
+        var docs = Path.Combine(Repository.Root, "docs", "guides");
         var files = Directory
             .GetFiles(Path.Combine(docs, "clients"), "*", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(docs, file));
@@ -59,7 +59,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
 
         Assert.Equal(
             ReadDependencies("tests", "Ordo.TestSupport", "Node"),
-            ReadDependencies("docs", "clients", "node")
+            ReadDependencies("docs", "guides", "clients", "node")
         );
         var script = File.ReadAllText(Path.Combine(Repository.Root, "eng", "install-test-deps"));
         var installed = ClientsDocPage
@@ -240,7 +240,7 @@ public sealed class ClientsDocPageTests(ClientProgramsFixture programs) : IClass
             .Single(section => section.Language == language);
         Prerequisite.Require(
             await programs.TryBuildProgramAsync(section),
-            $"the {language} tools that docs/CLIENTS.md names"
+            $"the {language} tools that docs/guides/clients.md names"
         );
         return section;
     }

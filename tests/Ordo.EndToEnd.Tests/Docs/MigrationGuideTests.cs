@@ -4,7 +4,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 namespace Ordo.EndToEnd.Tests.Docs;
 
 /// <summary>
-/// Runs the commands in docs/migration that lock the old system's counter against the real system.
+/// Runs the commands in docs/guides/migration that lock the old system's counter against the real system.
 /// <see cref="DocumentedCommandsTests"/> covers the Ordo commands on those pages.
 /// </summary>
 public sealed partial class MigrationGuideTests
@@ -203,7 +203,7 @@ public sealed partial class MigrationGuideTests
     }
 
     private static string ReadMigrationGuide(string page) =>
-        File.ReadAllText(Path.Combine(Repository.Root, "docs", "migration", $"{page}.md")).ReplaceLineEndings("\n");
+        File.ReadAllText(Path.Combine(Repository.Root, "docs", "guides", "migration", $"{page}.md")).ReplaceLineEndings("\n");
 
     [GeneratedRegex(
         "^```sql\n(?<body>.*?)^```$",

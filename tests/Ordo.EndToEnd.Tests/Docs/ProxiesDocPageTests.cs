@@ -3,7 +3,7 @@ using Ordo.EndToEnd.Tests.Clusters;
 
 namespace Ordo.EndToEnd.Tests.Docs;
 
-/// <summary>Runs the configurations of docs/PROXIES.md, changing only addresses and file names.</summary>
+/// <summary>Runs the configurations of docs/guides/proxies.md, changing only addresses and file names.</summary>
 public sealed class ProxiesDocPageTests
 {
     [Theory]
@@ -110,7 +110,7 @@ public sealed class ProxiesDocPageTests
 
     private static string ReadDocumentedConfiguration(string proxy)
     {
-        var page = File.ReadAllText(Repository.GetFullPath("docs/PROXIES.md"));
+        var page = File.ReadAllText(Repository.GetFullPath("docs/guides/proxies.md"));
         var blocks = page.Split($"```{proxy}\n").Skip(1).Select(rest => rest.Split("```")[0]).ToList();
         if (proxy == "haproxy")
         {

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 namespace Ordo.EndToEnd.Tests.MultiHost;
 
 /// <summary>
-/// A page of docs/operations, with the commands for each host and their expected output. HTML comments contain setup
+/// A page of docs/guides/runbooks, with the commands for each host and their expected output. HTML comments contain setup
 /// steps in the same syntax, such as <c>&lt;!-- ordo2# systemctl stop ordo --&gt;</c>.
 /// </summary>
 internal sealed partial class Runbook(string name)
@@ -17,7 +17,7 @@ internal sealed partial class Runbook(string name)
             Match step in CommandStepRegex()
                 .Matches(
                     await File.ReadAllTextAsync(
-                        Path.Combine(Repository.Root, "docs", "operations", $"{name}.md"),
+                        Path.Combine(Repository.Root, "docs", "guides", "runbooks", $"{name}.md"),
                         TestContext.Current.CancellationToken
                     )
                 )

@@ -2,7 +2,7 @@ using Ordo.Server.Options;
 
 namespace Ordo.Server.Tests.Options;
 
-/// <summary>docs/OPERATIONS.md lists every setting with its default and limits.</summary>
+/// <summary>docs/guides/operations.md lists every setting with its default and limits.</summary>
 public sealed class SettingsDocumentationTests
 {
     public static TheoryData<string> Keys => [.. Settings.In(SettingScope.Standalone).Select(setting => setting.Key)];
@@ -34,5 +34,5 @@ public sealed class SettingsDocumentationTests
     }
 
     private static string[] ReadOperationsGuide() =>
-        File.ReadAllLines(Path.Combine(Repository.Root, "docs", "OPERATIONS.md"));
+        File.ReadAllLines(Path.Combine(Repository.Root, "docs", "guides", "operations.md"));
 }

@@ -4,7 +4,7 @@ using Ordo.Primitives;
 
 namespace Ordo.StateMachine;
 
-/// <summary>Encodes and decodes commands for log entries and peer messages. See docs/FORMATS.md.</summary>
+/// <summary>Encodes and decodes commands for log entries and peer messages. See docs/internals/formats.md.</summary>
 public static class CommandCodec
 {
     /// <summary>The maximum size of an encoded command. Batches, log records and peer frames are sized for it.</summary>

@@ -6,7 +6,7 @@ namespace Ordo.StateMachine;
 /// <summary>The whole state at one position. One thread at a time may use it.</summary>
 /// <remarks>
 /// Capturing copies small rows and shares what is immutable, so another thread can write the snapshot while the state
-/// applies more commands. The format is described in docs/FORMATS.md.
+/// applies more commands. The format is described in docs/internals/formats.md.
 /// </remarks>
 public sealed class StateSnapshot
 {

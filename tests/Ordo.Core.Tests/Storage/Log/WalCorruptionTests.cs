@@ -108,7 +108,7 @@ public sealed class WalCorruptionTests
         var exception = Assert.Throws<CorruptLogException>(() => WalTestHelpers.OpenLog(disk));
         Assert.Equal(
             "'wal-0000000000000001.log' is damaged at offset 136: record 2 is not whole, yet record 3 follows at offset 208. "
-                + "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/OPERATIONS.md.",
+                + "Set the directory aside: if the others go on, 'ordo cluster replace' brings this member back, and if not, see docs/guides/operations.md.",
             exception.Message
         );
     }
