@@ -1,0 +1,24 @@
+- name: Clients
+  href: clients.md
+- name: .NET client
+  href: ../../src/Ordo.Client/README.md
+- name: Document numbers
+  href: document-numbers.md
+- name: Embedding a member
+  href: embedding.md
+- name: Testing your application
+  href: ../../src/Ordo.Testing/README.md
+- name: Migration
+  href: migration/README.md
+- name: Operations
+  href: operations.md
+- name: Running on etcd
+  href: etcd.md
+- name: Security
+  href: security.md
+- name: Proxies
+  href: proxies.md
+- name: Backup and restore
+  href: runbooks/back-up-and-restore.md
+- name: Troubleshooting
+  href: troubleshooting.md

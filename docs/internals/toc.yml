@@ -1,0 +1,18 @@
+- name: Architecture
+  href: architecture.md
+- name: Invariants
+  href: invariants.md
+- name: File and wire formats
+  href: formats.md
+- name: Design decisions
+  href: decisions.md
+- name: Simulator
+  href: simulator.md
+- name: Testing
+  href: testing.md
+- name: Adding a command
+  href: adding-a-command.md
+- name: Reference systems
+  href: ../../systems/README.md
+- name: Contributing
+  href: ../../CONTRIBUTING.md

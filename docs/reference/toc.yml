@@ -1,0 +1,16 @@
+- name: Guarantees
+  href: guarantees.md
+- name: Configuration
+  href: configuration.md
+- name: HTTP API
+  href: http-api.md
+- name: Error codes
+  href: errors.md
+- name: Metrics
+  href: metrics.md
+- name: Benchmarks
+  href: benchmarks.md
+- name: Known issues
+  href: known-issues.md
+- name: Changelog
+  href: ../../CHANGELOG.md
